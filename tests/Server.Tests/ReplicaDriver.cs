@@ -32,7 +32,7 @@ internal sealed class ReplicaDriver : IClientHost
     /// <summary>The wall clock in milliseconds.</summary>
     public long Wall => Now + 1_700_000_000_000;
 
-    /// <summary>Whether the log is persisted at the end of every iteration.</summary>
+    /// <summary>Whether the log is persisted at the end of every call to <c>RunIteration</c>.</summary>
     public bool AutoPersist { get; set; } = true;
 
     public List<byte[]> Log { get; } = [];
@@ -45,7 +45,7 @@ internal sealed class ReplicaDriver : IClientHost
 
     public IEnumerable<Transaction> Transactions => Log.Select(static entry => TransactionCodec.Read(entry));
 
-    /// <summary>Runs one loop iteration, and then writes its log entries and delivers its replies.</summary>
+    /// <summary>Runs one event loop iteration of the replica, and then writes the new log entries and delivers the replies.</summary>
     public void RunIteration(Action inputs)
     {
         Replica.BeginIteration(new ReplicaTime(Now, Wall));
@@ -69,7 +69,7 @@ internal sealed class ReplicaDriver : IClientHost
         RunIteration(Replica.Tick);
     }
 
-    /// <summary>A new connection without a handshake.</summary>
+    /// <summary>Opens a connection without sending a handshake.</summary>
     public TestClient Accept(string address = "127.0.0.1", string? certificateSubject = null)
     {
         var link = new ClientLink(++_lastLink, new IPEndPoint(IPAddress.Parse(address), 40_000));
@@ -77,7 +77,7 @@ internal sealed class ReplicaDriver : IClientHost
         return new TestClient(this, link);
     }
 
-    /// <summary>A new connection with a new session.</summary>
+    /// <summary>Opens a connection with a new session.</summary>
     public TestClient Connect(int timeout = 10_000, string address = "127.0.0.1", string? certificateSubject = null)
     {
         TestClient client = Accept(address, certificateSubject);

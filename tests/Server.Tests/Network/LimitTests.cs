@@ -16,7 +16,7 @@ public sealed class LimitTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>Otherwise each short-lived connection would be retained until the sessionless timeout.</summary>
+    /// <summary>A reference would keep each short-lived connection in memory until the timeout for connections without a session.</summary>
     [Fact]
     public async Task Server_keeps_no_reference_to_closed_connections()
     {
@@ -88,7 +88,7 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Only_the_client_that_does_not_read_its_events_is_disconnected(TransportKind transport)
+    internal async Task Client_that_does_not_read_its_watch_events_is_disconnected_and_other_clients_are_not(TransportKind transport)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxUnreadBytes = 64 << 10;
@@ -131,7 +131,7 @@ public sealed class LimitTests : IDisposable
             Assert.Equal(xid, (await slow.ReadReplyAsync())!.Header.Xid);
     }
 
-    /// <summary>A rejected connection may be reset during the connect or just after it.</summary>
+    /// <summary>Whether the server rejects a new connection. The TCP reset may arrive during the connect or just after it.</summary>
     private static async Task<bool> IsRejectedAsync(TestServer server)
     {
         try
@@ -145,7 +145,7 @@ public sealed class LimitTests : IDisposable
         }
     }
 
-    /// <summary>Retries, because a closed connection counts toward the connection limit for a short time longer.</summary>
+    /// <summary>Retries until it connects, because a closed connection briefly keeps counting toward the connection limit.</summary>
     private static async Task ConnectWhenSlotIsFreeAsync(TestServer server)
     {
         long start = Stopwatch.GetTimestamp();

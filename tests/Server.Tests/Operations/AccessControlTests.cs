@@ -99,7 +99,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Auth_scheme_expands_to_the_authenticated_identities()
+    public void ACL_with_the_auth_scheme_expands_to_the_clients_authenticated_identities()
     {
         TestClient bob = _driver.Connect();
         Assert.Equal(new ReplyHeader(1, 0, ErrorCode.Ok), bob.AddDigest("u:p").Header);

@@ -52,7 +52,7 @@ public sealed class CreateOperationTests
         Assert.Equal(0, read.Stat.DataLength);
     }
 
-    // Each case has a second fault that is validated later, which tests the order of validation.
+    // Each request is invalid in two ways, and the expected error shows which of the two the server checks first.
     [Theory]
     [InlineData("bad path", 99, false, ErrorCode.BadArguments)]
     [InlineData("/a", 5, false, ErrorCode.Unimplemented)]

@@ -140,7 +140,7 @@ public sealed class MultiOperationTests
     [InlineData("/absent", ErrorCode.NoNode)]
     [InlineData("/hidden", ErrorCode.NoAuth)]
     [InlineData("/a", ErrorCode.BadVersion)]
-    public void Check_operation_with_several_faults_returns_the_error_that_is_validated_first(string path, ErrorCode expected)
+    public void Check_operation_that_is_invalid_in_several_ways_returns_the_error_of_the_first_failed_validation(string path, ErrorCode expected)
     {
         _client.CreateOrFail("/a");
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);

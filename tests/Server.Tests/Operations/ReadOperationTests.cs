@@ -100,7 +100,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void Multi_read_answers_each_operation_independently_and_sets_no_watch()
+    public void MultiRead_answers_each_operation_independently_and_sets_no_watch()
     {
         MultiOperation[] reads =
         [
@@ -117,7 +117,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void Multi_read_that_contains_a_write_is_refused_without_consuming_a_zxid()
+    public void MultiRead_that_contains_a_write_is_refused_without_consuming_a_zxid()
     {
         Zxid last = _driver.Replica.LastProcessed;
         Assert.Equal(ErrorCode.MarshallingError, _client.Error(OpCode.MultiRead, new MultiRequest([new(OpCode.Delete, "/a/x")])));

@@ -20,7 +20,7 @@ public sealed class TimeToLiveTests
 
     public TimeToLiveTests() => _client = _driver.Connect(int.MaxValue);
 
-    // Each case has a second fault that is validated later, which tests the order of validation.
+    // Each request is invalid in two ways, and the expected error shows which of the two the server checks first.
     [Theory]
     [InlineData(OpCode.CreateTtl, "nopath", 7, 1, ErrorCode.BadArguments)]
     [InlineData(OpCode.CreateTtl, "nopath", 5, 1, ErrorCode.Unimplemented)]

@@ -90,7 +90,8 @@ public sealed class TransactionCodecTests
         Assert.Equal(0x1234567851C6D660ul, read.Digest);
         Assert.Equal(Entry, Convert.ToHexString(Bytes(read)));
 
-        // Such a server misreads the first 12 bytes of a path list as a digest. Here they are the start of a list with one 9-byte path.
+        // With that setting, Apache misreads the first 12 bytes of a path list as a digest. The 12 bytes below are the start of a list with
+        // one 9-byte path, and must not be decoded as a digest.
         string cut = Entry[..^24] + "00000001" + "00000009" + "2F652D30";
         read = TransactionCodec.Read(Convert.FromHexString(cut));
         Assert.Null(Assert.IsType<CloseSessionTransaction>(read.Record).Paths);

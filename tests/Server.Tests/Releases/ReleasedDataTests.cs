@@ -128,7 +128,10 @@ public sealed partial class ReleasedDataTests
         await AssertWritesContinueAsync(client, "/after-reconfiguration");
     }
 
-    /// <summary>A member silently replaces an unreadable commit record, so a successful start would not prove that it was read.</summary>
+    /// <summary>
+    /// Reads the commit record file directly. A member silently replaces that file if it is unreadable, so a successful start would prove
+    /// nothing.
+    /// </summary>
     [Theory]
     [MemberData(nameof(ReleasesWithRepair))]
     public void Commit_record_from_an_earlier_release_is_read_with_its_ensemble_id_zxid_and_epochs(string release)

@@ -69,7 +69,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Expired_ttl_znodes_are_scanned_over_several_iterations_while_clients_delete_some_of_them()
+    public void Scan_for_expired_ttl_znodes_spans_several_loop_iterations_and_tolerates_concurrent_deletes()
     {
         const int ZnodeCount = 30_000;
         var tree = new DataTree();

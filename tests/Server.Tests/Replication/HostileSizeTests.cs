@@ -15,7 +15,7 @@ public sealed class HostileSizeTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void Multi_read_is_refused_if_its_response_would_be_too_large()
+    public void MultiRead_is_refused_if_its_response_would_be_too_large()
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/large", data: new byte[900_000]);
@@ -26,7 +26,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Child_names_count_toward_the_size_limit_of_a_multi_read()
+    public void Child_names_count_toward_the_size_limit_of_a_MultiRead_response()
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/parent");
@@ -157,7 +157,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Too_many_credentials_close_the_connection()
+    public void Client_that_adds_too_many_auth_credentials_is_disconnected()
     {
         TestClient client = _driver.Connect();
         int accepted = 0;

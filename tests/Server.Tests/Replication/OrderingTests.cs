@@ -99,7 +99,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void Error_replies_keep_their_request_order()
+    public void Error_replies_arrive_in_request_order()
     {
         int first = _client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         int cut = _client.Send(OpCode.Create, default(EmptyRecord));
@@ -130,7 +130,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void Write_from_a_lost_connection_is_applied_without_a_reply()
+    public void Write_is_applied_without_a_reply_if_its_connection_is_lost_before_the_commit()
     {
         _client.Send(OpCode.SetData, new SetDataRequest("/a", [5], -1));
         _client.Send(OpCode.GetData, new GetDataRequest("/a", false));

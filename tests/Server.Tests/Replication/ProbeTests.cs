@@ -12,7 +12,7 @@ public sealed class ProbeTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void Quorum_probes_on_a_full_disk_are_limited_to_six_per_session_timeout()
+    public void Server_with_a_full_disk_limits_each_session_to_six_check_only_multis_per_session_timeout()
     {
         TestClient client = _driver.Connect(timeout: 12_000);
         TestClient other = _driver.Connect(timeout: 12_000);
@@ -32,7 +32,7 @@ public sealed class ProbeTests
     [Theory]
     [InlineData(4_000)]
     [InlineData(40_000)]
-    public void Server_with_a_full_disk_always_accepts_five_quorum_probes_per_session_timeout(int timeout)
+    public void Server_with_a_full_disk_always_accepts_five_check_only_multis_per_session_timeout(int timeout)
     {
         TestClient client = _driver.Connect(timeout: timeout);
         _driver.Replica.SetDiskReserve(true);
@@ -44,7 +44,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public void Renegotiating_a_longer_timeout_does_not_lower_the_allowed_quorum_probe_rate()
+    public void Resuming_a_session_with_a_longer_timeout_does_not_lower_its_allowed_rate_of_check_only_multis()
     {
         TestClient client = _driver.Connect(timeout: 4_000);
         TestClient again = _driver.Accept();
@@ -58,7 +58,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public void Multi_that_writes_or_has_too_many_checks_is_not_a_quorum_probe()
+    public void Server_with_a_full_disk_refuses_a_multi_that_writes_or_has_too_many_checks()
     {
         TestClient client = _driver.Connect();
         _driver.Replica.SetDiskReserve(true);

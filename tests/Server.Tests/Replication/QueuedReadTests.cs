@@ -53,7 +53,7 @@ public sealed class QueuedReadTests : IResponseBudget
     }
 
     [Fact]
-    public void New_request_waits_for_earlier_unanswered_reads()
+    public void New_request_is_answered_only_after_the_queued_reads_of_the_same_connection()
     {
         _client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         int first = _client.Send(OpCode.Exists, new ExistsRequest("/a", false));
@@ -83,7 +83,7 @@ public sealed class QueuedReadTests : IResponseBudget
     }
 
     [Fact]
-    public void Computing_the_quota_usage_of_a_large_subtree_ends_the_current_loop_iteration()
+    public void Computing_the_quota_usage_of_a_large_subtree_defers_later_writes_to_the_next_event_loop_iteration()
     {
         _driver.AutoPersist = true;
         for (int i = 0; i < 11; i++)
@@ -105,7 +105,9 @@ public sealed class QueuedReadTests : IResponseBudget
         Assert.Equal(6, _client.Waiting);
     }
 
-    /// <summary>Runs iterations with the given response budget until all queued reads are answered, and returns how many ran.</summary>
+    /// <summary>
+    /// Runs event loop iterations with the given response budget until all queued reads are answered. Returns the number of iterations.
+    /// </summary>
     private int RunIterations(int share)
     {
         int iterations = 0;

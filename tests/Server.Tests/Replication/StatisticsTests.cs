@@ -17,7 +17,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void Packet_counts_include_handshakes_and_events()
+    public void Packet_counters_include_handshakes_and_watch_events()
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/a");

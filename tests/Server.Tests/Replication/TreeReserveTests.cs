@@ -5,7 +5,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Tests.Replication;
 
 /// <summary>
-/// A tree at its memory limit still accepts small ephemerals and containers from a reserve, with a limited share per session.
+/// A tree at its memory limit still accepts small ephemerals and containers. They use an extra allowance, the memory reserve, of which each
+/// session gets a limited share.
 /// </summary>
 public sealed class TreeReserveTests
 {

@@ -95,7 +95,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// A new Apache leader may open its port 200 ms after a Coordination follower has elected it. Followers retry for 400 ms.
+    /// A newly elected Apache leader may open its quorum port 200 ms late, so a follower keeps trying to connect for 400 ms.
     /// </summary>
     [Fact]
     public async Task Learner_retries_a_leader_that_is_not_listening_yet_for_as_long_as_Apache_does()
@@ -112,7 +112,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_connection_whose_handshake_times_out_is_closed_and_never_reported(bool isForObservers)
+    public async Task Connection_whose_security_handshake_times_out_is_closed_and_never_reaches_the_event_loop(bool isForObservers)
     {
         ScriptedSecurity security = new((_, limit) =>
         {
@@ -161,7 +161,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
         return _transport;
     }
 
-    /// <summary>A rejected connection can be reset before the connect returns.</summary>
+    /// <summary>Connects to the port. If the server rejects the connection, the TCP reset can arrive before the connect returns.</summary>
     private async Task<Socket> DialAsync(IPEndPoint port)
     {
         Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -38,7 +38,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void Spinning_stops_after_a_few_misses()
+    public void Spinning_stops_after_a_few_spins_that_find_no_work()
     {
         for (int i = 0; i < 1_000; i++)
             _policy.RecordHit();

@@ -30,7 +30,7 @@ internal sealed class PeerPair : IDisposable
 
     public MemberLog Log { get; } = new();
 
-    /// <summary>The id in the learner's first packet.</summary>
+    /// <summary>The server id that the learner claims in its first packet.</summary>
     public long ClaimedId { get; set; } = 1;
 
     public string LearnerError { get; private set; } = "";
@@ -72,7 +72,7 @@ internal sealed class PeerPair : IDisposable
     public PeerSecurity Create(CoordinationServerOptions options, TimeProvider? time = null) =>
         PeerSecurity.Create(options, new ServerLog(Log.CreateLogger("test"), new MonotonicClock(TimeProvider.System)), time ?? TimeProvider.System);
 
-    /// <summary>Returns whether the leader admits the learner. If so, checks that its first packet arrives intact.</summary>
+    /// <summary>Returns whether the leader admits the learner. If so, checks that the learner's first packet arrives intact.</summary>
     public async Task<bool> ConnectsAsync(PeerSecurity? leader = null)
     {
         using CancellationTokenSource limit = new(Hang.Limit);

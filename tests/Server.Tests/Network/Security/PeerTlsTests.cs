@@ -65,7 +65,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificate_of_a_dialed_member_must_name_that_members_host()
+    public async Task Outgoing_connection_requires_a_certificate_that_names_the_host_of_the_target_member()
     {
         Leader.Certificate = PeerPair.Issue(_pair.Authority, "zk3.test.invalid");
         Learner.VerifyIncomingHostNames = false;

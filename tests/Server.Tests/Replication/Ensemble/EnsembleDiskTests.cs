@@ -4,7 +4,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// A member with a nearly full disk is suspended if the others form a quorum. Otherwise writes fail but sessions continue.
+/// A member with a nearly full disk is suspended (stops replicating and serving) if the other members form a quorum. Otherwise the ensemble
+/// refuses writes but keeps sessions working.
 /// </summary>
 public sealed class EnsembleDiskTests
 {
@@ -12,7 +13,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Follower_with_a_full_disk_is_suspended_and_catches_up_when_space_is_freed(int seed)
+    public void Follower_with_a_full_disk_is_suspended_from_the_ensemble_and_catches_up_when_space_is_freed(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         ScriptedMember full = cluster.Followers[seed % 2];
@@ -36,7 +37,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Leader_with_a_full_disk_transfers_leadership_and_is_suspended(int seed)
+    public void Leader_with_a_full_disk_transfers_leadership_and_is_suspended_from_the_ensemble(int seed)
     {
         ScriptedEnsemble cluster = new(seed, historyBytes: 1 << 20);
         ScriptedMember full = cluster.Leader;
@@ -55,7 +56,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Ensemble_refuses_writes_but_still_opens_sessions_if_no_quorum_has_free_disk_space(int seed)
+    public void Ensemble_refuses_writes_but_still_opens_sessions_if_most_members_have_a_full_disk(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         Dictionary<ScriptedMember, TestClient> clients = cluster.Members.ToDictionary(static member => member, static member => member.Connect());
@@ -80,7 +81,7 @@ public sealed class EnsembleDiskTests
             Assert.Equal(ErrorCode.Ok, client.Exists("/a").Error);
             Assert.Equal(end, cluster.Leader.Replica!.Ensemble!.History.Last);
 
-            // A quorum probe, which a lock holder sends to confirm its session, must still be committed.
+            // A multi with only checks, which a lock holder sends to confirm that its session is alive, must still be committed.
             Assert.Equal(ErrorCode.BadVersion, Assert.Single(client.MultiResults(new MultiOperation(OpCode.Check, "/", Version: -2))).Error);
             Assert.NotEqual(end, cluster.Leader.Replica!.Ensemble!.History.Last);
             TestClient passing = member.Connect();
@@ -108,7 +109,8 @@ public sealed class EnsembleDiskTests
         cluster.Crash(dead);
         cluster.Until(() => full.Replica!.IsServing, "the member serves again");
 
-        // The crashed member may come back soon, so the full member accepts writes into its disk reserve for a limited time.
+        // The crashed member may come back soon, so for a limited time the member with the full disk logs writes into its reserved disk
+        // space.
         cluster.Pass(1_000);
         Assert.Equal("/during", full.Connect().CreateOrFail("/during"));
         cluster.Pass(2_000);

@@ -33,7 +33,8 @@ public sealed class EnsembleFailoverTests
     }
 
     /// <summary>
-    /// An Apache leader does not announce session moves, so the next leader would apply a late write from a moved session's old connection.
+    /// An Apache leader does not tell its followers when a session moves to another server. If connections survived the failover, the next
+    /// leader could apply a late write from the connection that such a session has left.
     /// </summary>
     [Fact]
     public void Clients_must_reconnect_when_an_Apache_leader_dies()
@@ -241,7 +242,7 @@ public sealed class EnsembleFailoverTests
         TestClient slow = next.Connect();
         cluster.Settle();
 
-        // With no response budget, the read stays unanswered and keeps the leader from applying the next write.
+        // Allow no responses per event loop iteration, so the read stays unanswered and keeps the leader from applying the next write.
         next.Replica!.ResponseBudget = new NoShare();
         slow.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         slow.Send(OpCode.Exists, new ExistsRequest("/a", false));

@@ -5,7 +5,10 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>No client can erase the ensemble identity in <c>/zookeeper</c>, and a leader restores one that was erased earlier.</summary>
+/// <summary>
+/// The ensemble identity is the id of the ensemble, stored as the data of <c>/zookeeper</c>. No client can erase it, and a leader restores
+/// an identity that was erased earlier.
+/// </summary>
 public sealed class EnsembleIdentityTests
 {
     private const string Path = "/zookeeper";

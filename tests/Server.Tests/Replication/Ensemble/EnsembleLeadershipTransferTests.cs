@@ -64,7 +64,8 @@ public sealed class EnsembleLeadershipTransferTests
     }
 
     /// <summary>
-    /// The client reconnects to the successor. The leader has not answered the revalidation, because its proposals are not on its disk yet.
+    /// The client reconnects to the future leader, which asks the current leader to revalidate the session. That request is still
+    /// unanswered, because the current leader's proposals are not on its own disk yet.
     /// </summary>
     [Fact]
     public void Session_resumed_during_a_leadership_transfer_does_not_wait_for_another_sessions_write()

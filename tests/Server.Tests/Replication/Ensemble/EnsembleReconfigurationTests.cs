@@ -43,7 +43,8 @@ public sealed class EnsembleReconfigurationTests
     }
 
     /// <summary>
-    /// This exception only closes the link to the leader. An invariant failure would stop the server now and at every later start.
+    /// The exception type matters: this one only closes the connection to the leader, whereas a failed invariant would stop the server now
+    /// and at every later start.
     /// </summary>
     [Fact]
     public void Log_entry_with_an_invalid_member_list_causes_a_QuorumConfigurationException()
@@ -119,7 +120,8 @@ public sealed class EnsembleReconfigurationTests
     }
 
     /// <summary>
-    /// The request treats <c>\u003a</c> as literal text, but reading the logged list turns it into a colon and makes it invalid.
+    /// In the request, <c>\u003a</c> is literal text. Parsing the member list from the log would unescape that text to a colon, which makes
+    /// the list invalid.
     /// </summary>
     [Theory]
     [InlineData(false)]

@@ -154,7 +154,7 @@ public sealed class EnsembleServiceTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Sync_on_a_follower_reveals_writes_acknowledged_by_other_members(int seed)
+    public void Read_after_a_sync_on_a_follower_sees_writes_acknowledged_by_other_members(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         TestClient writing = cluster.Leader.Connect();

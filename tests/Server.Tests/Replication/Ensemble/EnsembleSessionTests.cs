@@ -10,7 +10,7 @@ public sealed class EnsembleSessionTests
     private const int Timeout = 1000;
 
     [Fact]
-    public void Old_connection_of_a_moved_session_can_read_but_not_write()
+    public void Old_connection_of_a_session_that_moved_to_another_server_can_read_but_not_write()
     {
         ScriptedEnsemble cluster = new();
         TestClient old = cluster.Followers[0].Connect();
@@ -85,7 +85,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Former_leader_rejects_a_write_on_the_old_connection_of_a_moved_session()
+    public void Former_leader_rejects_a_write_on_the_old_connection_of_a_session_that_moved_to_another_server()
     {
         ScriptedEnsemble cluster = new(historyBytes: 1 << 20);
         ScriptedMember former = cluster.Leader;
@@ -169,12 +169,13 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// No other member could become the leader, so stepping down would only disconnect clients. With three voters, one is down.
+    /// No other member could become the leader, so stepping down would only disconnect clients. In the case with three voters, one follower
+    /// is down.
     /// </summary>
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void Leader_with_a_hanging_disk_keeps_leading_if_the_quorum_needs_it(int voters)
+    public void Leader_with_a_hanging_disk_keeps_leading_if_the_other_members_cannot_form_a_quorum(int voters)
     {
         ScriptedEnsemble cluster = new(voters: voters);
         ScriptedMember hung = cluster.Leader;
@@ -212,7 +213,8 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// The leader has revalidated the session, and the client waits until the follower has logged everything committed by then.
+    /// The leader has confirmed that the session is valid, but the follower delays its handshake response until it has logged everything
+    /// that was committed by then.
     /// </summary>
     [Fact]
     public void A_session_does_not_expire_while_its_client_waits_for_a_followers_slow_disk()
@@ -269,8 +271,8 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// The previous server still has unread bytes from the client, so it reports the session as active. The new leader does not know the
-    /// session's timeout yet, and must not simply adopt the first one reported.
+    /// The session's previous server still has unread bytes from the client, so it reports the session as active, with the old timeout. The
+    /// new leader does not know the current timeout yet, and must not adopt the first timeout reported.
     /// </summary>
     [Theory]
     [InlineData(false)]

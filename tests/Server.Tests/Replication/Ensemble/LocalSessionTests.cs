@@ -80,7 +80,7 @@ public sealed class LocalSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Local_session_cannot_create_ephemerals_if_upgrades_are_disabled(bool atLeader)
+    public void Local_session_cannot_create_ephemerals_if_upgrading_to_a_global_session_is_disabled(bool atLeader)
     {
         ScriptedEnsemble cluster = NewEnsemble(upgrades: false);
         TestClient client = (atLeader ? cluster.Leader : cluster.Followers[0]).Connect();
@@ -161,7 +161,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void Upgraded_session_is_expired_by_the_leader()
+    public void Session_upgraded_from_local_to_global_is_expired_by_the_leader()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         TestClient client = cluster.Followers[0].Connect(timeout: 1000);
@@ -196,7 +196,7 @@ public sealed class LocalSessionTests
     }
 
     [Fact]
-    public void Failed_upgrade_leaves_the_session_local()
+    public void Local_session_stays_local_if_the_leader_dies_before_upgrading_it_to_a_global_session()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         ScriptedMember follower = cluster.Followers[0];

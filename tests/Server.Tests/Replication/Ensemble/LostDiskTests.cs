@@ -13,7 +13,7 @@ public sealed class LostDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Member_with_a_lost_disk_does_not_help_elect_an_outdated_member(int seed)
+    public void Member_that_lost_its_data_does_not_help_elect_a_leader_that_lacks_committed_writes(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         ScriptedMember away = cluster.Followers[seed % 2];
@@ -44,7 +44,7 @@ public sealed class LostDiskTests
     /// <summary>Follows the manual's procedure for growing a standalone server into an ensemble.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Voters_added_to_a_standalone_server_cannot_elect_a_leader_without_its_data(int seed)
+    public void Voters_added_to_a_standalone_server_cannot_elect_a_leader_that_lacks_the_standalone_servers_data(int seed)
     {
         ScriptedEnsemble cluster = new(seed, starts: false);
         ScriptedMember[] order = [.. cluster.Members];

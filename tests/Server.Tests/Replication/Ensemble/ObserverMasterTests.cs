@@ -23,7 +23,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Observer_serves_reads_writes_and_syncs_through_its_master()
+    public void Observer_that_replicates_from_a_follower_serves_read_write_and_sync_requests()
     {
         (ScriptedEnsemble cluster, ScriptedMember observer, ScriptedMember master) = Begin();
         TestClient client = observer.Connect();
@@ -39,7 +39,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Clients_stay_connected_when_their_observer_changes_its_master()
+    public void Clients_stay_connected_when_their_observer_switches_to_another_observer_master()
     {
         (ScriptedEnsemble cluster, ScriptedMember observer, ScriptedMember master) = Begin();
         TestClient client = observer.Connect();
@@ -92,7 +92,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Session_on_an_observer_stays_alive_even_if_the_observer_master_has_not_yet_applied_its_creation()
+    public void Session_on_an_observer_stays_alive_even_if_the_observer_master_does_not_know_the_session_yet()
     {
         ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, syncLimit: 20);
         ScriptedMember master = MasterOf(cluster, cluster[4]);
@@ -138,7 +138,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Observer_that_changes_its_master_does_not_reclaim_a_session_that_has_moved_away()
+    public void Observer_that_switches_to_another_observer_master_does_not_reclaim_a_session_that_has_moved_away()
     {
         (ScriptedEnsemble cluster, ScriptedMember first, ScriptedMember master) = Begin(observers: 2);
         ScriptedMember second = cluster[5];
@@ -160,7 +160,7 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// Otherwise the write could reach the leader after later requests that the session sends through the new observer master.
+    /// If the session survived, its write could reach the leader after later requests sent through the new observer master.
     /// </summary>
     [Fact]
     public void Local_session_with_a_write_in_flight_expires_when_the_observer_loses_its_master()
@@ -203,7 +203,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// Auth info that is too large is dropped from a forwarded request. The forwarding Apache server still waits for a transaction.
+    /// A server omits oversized auth info when it forwards a request. An Apache server still waits for that request's transaction, so the
+    /// leader must log an error transaction.
     /// </summary>
     [Theory]
     [InlineData(LearnerInfo.OwnVersion, ErrorCode.AuthFailed)]

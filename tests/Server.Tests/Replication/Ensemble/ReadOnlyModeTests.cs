@@ -71,7 +71,8 @@ public sealed class ReadOnlyModeTests
         cluster.Settle();
         ScriptedMember alone = Isolated(cluster);
 
-        // This session is now global, but the isolated member cannot know that, because the client reports no later zxid.
+        // The ephemeral makes this session global. The isolated member cannot tell that it has missed that change, because the handshake
+        // below reports a last seen zxid of 0.
         TestClient unheard = cluster.Leader.Connect();
         unheard.CreateOrFail("/f", CreateMode.Ephemeral);
         foreach (TestClient client in new[] { global, unheard })
@@ -81,7 +82,8 @@ public sealed class ReadOnlyModeTests
             Assert.Equal((CloseReason.NotServing, 0), (refused.Closed, refused.Waiting));
         }
 
-        // The member reports expiry for a wrong password, and for an unknown session once it has applied the client's last seen zxid.
+        // The member does report a session as expired in two cases: the password is wrong, or the session is unknown even though the member
+        // has applied the client's last seen zxid.
         ConnectRequest[] hopeless =
         [
             new(0, 0, 10_000, unheard.SessionId, new byte[16], true),
@@ -191,7 +193,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Existing_clients_wait_for_the_next_leader_while_read_only_clients_are_served()
+    public void Member_without_a_leader_serves_read_only_clients_while_its_read_write_clients_wait_for_a_leader()
     {
         ScriptedEnsemble cluster = NewEnsemble(syncLimit: 30);
         ScriptedMember alone = cluster.Followers[0];

@@ -88,9 +88,7 @@ public sealed class ResumeRetryTests
         AssertResumed(cluster, old, back);
     }
 
-    /// <summary>
-    /// The server has the leader's response for the first connection, but its disk is too slow to complete that handshake.
-    /// </summary>
+    /// <summary>The leader has approved the first resume attempt, but the server's disk is too slow to complete that handshake.</summary>
     [Fact]
     public void Later_of_two_resume_attempts_gets_the_session_even_if_the_epoch_changes_meanwhile()
     {

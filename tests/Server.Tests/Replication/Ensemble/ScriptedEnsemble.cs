@@ -130,8 +130,8 @@ internal sealed class ScriptedEnsemble
     }
 
     /// <summary>
-    /// Starts a leadership transfer that stalls with writes paused. The successor acknowledges the probe entry, and then its disk hangs on
-    /// a write from <paramref name="client"/>, which must be connected to the leader.
+    /// Starts a leadership transfer that stalls with writes paused. The successor acknowledges the log entry that tests whether it is
+    /// responsive, and then its disk hangs on a write from <paramref name="client"/>. That client must be connected to the leader.
     /// </summary>
     public void StallTransfer(ScriptedMember successor, TestClient client)
     {

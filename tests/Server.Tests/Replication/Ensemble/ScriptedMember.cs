@@ -22,7 +22,7 @@ internal sealed class ScriptedMember : IClientHost
 
     public long Sid => Server.Sid;
 
-    /// <summary>Null while the server is down.</summary>
+    /// <summary>The server's replica, or null while the server is down.</summary>
     public Replica? Replica => Server.Replica;
 
     public bool IsLeading => Server.IsLeading;

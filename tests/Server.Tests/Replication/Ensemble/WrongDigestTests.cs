@@ -39,7 +39,7 @@ public sealed class WrongDigestTests
     }
 
     [Fact]
-    public void Digest_mismatch_left_by_an_Apache_leader_does_not_stop_the_next_leader()
+    public void Next_leader_keeps_running_if_it_applies_an_Apache_leaders_transaction_with_a_mismatched_digest()
     {
         ScriptedEnsemble cluster = new(protocolVersion: LearnerInfo.ApacheVersion);
         (ScriptedMember leader, ScriptedMember[] followers) = (cluster.Leader, cluster.Followers);

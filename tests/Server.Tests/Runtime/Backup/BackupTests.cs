@@ -12,7 +12,7 @@ namespace Coordination.Server.Tests.Hosting;
 
 public sealed class BackupTests : IDisposable
 {
-    // The maximum session timeout of TestServer.
+    // How long a restore blocks new sessions: the maximum session timeout of TestServer.
     private static readonly TimeSpan Hold = TimeSpan.FromMinutes(1);
 
     private readonly TempDirectory _directory = new();
@@ -91,7 +91,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_blocks_new_sessions_for_the_longest_timeout_in_the_backup_even_above_the_local_maximum()
+    public async Task Restore_blocks_new_sessions_for_the_backups_longest_session_timeout_even_if_it_exceeds_the_servers_maximum()
     {
         await using TestServer source = await StartAsync(_other);
         using RawClient holder = await source.ConnectAsync(60_000);
@@ -268,7 +268,10 @@ public sealed class BackupTests : IDisposable
         return server.Host.KillAsync();
     }
 
-    /// <summary>A placeholder session blocks new sessions after a restore. It expires at the first tick after its timeout.</summary>
+    /// <summary>
+    /// Advances the clock until the server accepts new sessions after a restore. A placeholder session blocks them until the first tick
+    /// after its timeout.
+    /// </summary>
     private Task EndHoldAsync(TestServer server, TimeSpan remaining)
     {
         _time.Advance(remaining + TestServer.Options(_directory.Path).TickTime);

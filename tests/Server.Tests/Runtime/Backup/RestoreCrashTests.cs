@@ -23,7 +23,7 @@ public sealed class RestoreCrashTests
     [Theory]
     [InlineData(null)]
     [InlineData("/logs")]
-    public void Member_restore_is_atomic_on_a_crash(string? logDirectory) => CrashEverywhere(logDirectory, static (disk, options, tree) =>
+    public void Crash_while_restoring_an_ensemble_member_leaves_either_all_old_data_or_all_new_data(string? logDirectory) => CrashEverywhere(logDirectory, static (disk, options, tree) =>
     {
         RecoveredState state = RestoredState.Create(tree, RestoreEpoch.Choose(RestoreTarget.HighestEpoch(disk, options), Now), 5000, Now);
         using RestoreTarget target = new(disk, options);
@@ -32,14 +32,14 @@ public sealed class RestoreCrashTests
     });
 
     [Fact]
-    public void Live_restore_of_a_standalone_server_is_atomic_on_a_crash() => CrashEverywhere(null, static (disk, options, tree) =>
+    public void Crash_while_restoring_a_running_standalone_server_leaves_either_all_old_data_or_all_new_data() => CrashEverywhere(null, static (disk, options, tree) =>
     {
         using StorageEngine engine = StorageEngine.Open(disk, options);
         new RestoreInstaller(engine, disk, options).Install(new LoadedTree(tree, []), new Zxid(RestoredCount), 5000, Now);
     });
 
     [Fact]
-    public void Later_restore_gets_a_higher_epoch_even_after_many_rapid_elections()
+    public void Restore_chooses_an_epoch_above_all_earlier_ones_even_after_many_rapid_elections()
     {
         long now = Now + 300;
         int epoch = RestoreEpoch.Choose(0, now);

@@ -99,7 +99,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Damaged_file_fails_only_the_restore_points_that_depend_on_it()
+    public void Damaged_file_prevents_a_restore_only_to_the_points_in_time_that_need_that_file()
     {
         using TestHistory history = new TestHistory().Write(5).Snapshot().Write(50);
         history.Damage(history.SnapshotPath(5), 100);

@@ -32,7 +32,7 @@ public sealed class IterationBudgetTests : IDisposable
             return 0;
         }
 
-        // Block the loop until the requests have arrived, so that the fast clock does not expire the session.
+        // Block the event loop until the requests have arrived, so that FastTime, which jumps at every read, does not expire the session.
         using ManualResetEventSlim sent = new();
         Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(Hang.Limit) ? CheckOncePerIteration(replica, traffic) : -1);
         using FrameBuffer pipeline = new();
@@ -61,7 +61,7 @@ public sealed class IterationBudgetTests : IDisposable
         TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
         int CheckOncePerIteration(Replica replica, ClientTraffic traffic)
         {
-            // The fast clock also advances during the fsync, so keep the session from expiring.
+            // FastTime also advances during the fsync, so keep the session from expiring.
             replica.KeepAlive(replica.Links.Single());
             sent.Add(replica.Statistics.PacketsSent);
             if (sent[^1] - sent[0] < reads + 1)

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
 /// <summary>
-/// Unread output is checked only between iterations, so the output of each iteration must be bounded. A client that keeps reading still
-/// receives all of its responses.
+/// The server checks how much output its clients have left unread only between event loop iterations, so each iteration must produce a
+/// bounded amount. A client that keeps reading still receives all of its responses.
 /// </summary>
 public sealed class IterationOutputTests
 {
@@ -51,12 +51,13 @@ public sealed class IterationOutputTests
     }
 
     /// <summary>
-    /// Clients are served round robin. <paramref name="budget"/> lets each connection run one request per iteration, or many.
+    /// Clients are served round robin. Depending on <paramref name="budget"/>, each connection runs one request or many per event loop
+    /// iteration.
     /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(1 << 20)]
-    public void Client_with_one_request_is_not_starved_by_clients_with_many(int budget)
+    public void Client_with_one_request_is_not_starved_by_clients_with_many_pipelined_requests(int budget)
     {
         using TrafficDriver server = new(Limits with { BytesPerIteration = budget }, Options);
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
