@@ -48,7 +48,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task With_custom_Urls_the_first_URL_is_the_main_port_as_in_release_0_1_0()
+    public async Task If_the_Urls_option_is_set_its_first_URL_is_registered_as_the_main_port_as_in_release_0_1_0()
     {
         await using Fixture fixture = await StartAsync();
         Backend backend = await fixture.StartBackendAsync("a", configure: static builder => builder.Services.ConfigureAll<ServiceRegistrationOptions>(
@@ -127,7 +127,7 @@ public sealed class HandlerTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Redirected_request_reports_its_last_address_and_does_not_fail_over(bool withResolver)
+    public async Task Redirected_request_exposes_its_final_URL_and_is_not_retried_if_the_redirect_target_is_unreachable(bool withResolver)
     {
         await using Fixture fixture = await StartAsync();
         int deletes = 0;
@@ -158,7 +158,8 @@ public sealed class HandlerTests
     }
 
     /// <summary>
-    /// Uses a stopped clock, because the handler waits only 5 s for the first instance and a busy machine can take longer.
+    /// Adds the service directory with a frozen clock, because the HTTP handler waits only 5 s for the first service instance and a busy
+    /// machine can take longer.
     /// </summary>
     private static void AddDirectory(Fixture fixture, IServiceCollection services) =>
         fixture.AddClient(services.AddSingleton<TimeProvider>(new FakeTimeProvider())).AddServiceDirectory();

@@ -69,7 +69,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Services_configuration_section_is_used_until_an_instance_registers()
+    public async Task Addresses_from_the_Services_configuration_section_are_used_until_an_instance_registers()
     {
         WebApplication caller = await StartCallerAsync(static builder => builder.Configuration["Services:stock:http:0"] = "http://set.test:1");
         Assert.Equal(["http://set.test:1/"], await AddressesAsync(caller, "https+http://stock"));
@@ -182,7 +182,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lookups_continue_without_permission_and_recover_when_it_is_granted()
+    public async Task Lookup_falls_back_to_the_host_name_until_the_client_gets_permission_to_read_the_service_registry()
     {
         await using ServiceProvider services = _fixture.AddClient(new ServiceCollection()).Services.BuildServiceProvider();
         ICoordinationClient client = services.GetRequiredService<ICoordinationClient>();
@@ -197,7 +197,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refused_watch_is_retried_after_a_second_although_the_host_clock_is_frozen()
+    public async Task Service_watch_that_fails_with_NoAuth_is_retried_after_a_second_even_if_the_application_clock_is_frozen()
     {
         ObservedTimeProvider time = new();
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
@@ -271,7 +271,9 @@ public sealed class ProviderTests : IAsyncLifetime
     private static async Task<IEnumerable<string?>> AddressesAsync(WebApplication caller, string address) =>
         (await ResolveAsync(caller, address)).Endpoints.Select(static endpoint => endpoint.ToString());
 
-    /// <summary>Resolves again only when the change token signals, as YARP does.</summary>
+    /// <summary>
+    /// Waits until the address resolves to the expected endpoints. Like YARP, it resolves again only when the change token fires.
+    /// </summary>
     private static async Task ResolvesAsync(WebApplication caller, string address, params string[] expected)
     {
         while (true)

@@ -11,7 +11,9 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>The provider and the handler of <c>AddCoordinationServiceDiscovery</c> have the same TLS options.</summary>
+/// <summary>
+/// Tests the TLS options of both the endpoint provider and the HTTP handler that <c>AddCoordinationServiceDiscovery</c> adds.
+/// </summary>
 public sealed class TlsTests
 {
     [Theory]

@@ -11,7 +11,10 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>YARP requests a new change token for every cluster on each reload. The test never sends requests to the destinations.</summary>
+/// <summary>
+/// On each reload YARP requests a new change token for every cluster, so tokens that never fire could accumulate. The test never sends
+/// requests to the destinations.
+/// </summary>
 public sealed class YarpMemoryTests
 {
     [Fact]

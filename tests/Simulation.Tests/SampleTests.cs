@@ -14,8 +14,8 @@ public sealed class SampleTests
 
     /// <summary>A seed reproduces its original run only as long as the simulator draws random numbers in the same order.</summary>
     [Theory]
-    [InlineData(9303ul)] // The healed network delayed a packet beyond syncLimit.
-    [InlineData(15143ul)] // Only the proposed voters could lead, and an old voter did not know them.
+    [InlineData(9303ul)] // After the network faults ended, a packet was still delayed beyond syncLimit.
+    [InlineData(15143ul)] // Only voters of a proposed configuration could lead, and an old voter did not know them.
     [InlineData(17020ul)] // A former member with a manually written member list completed a reconfiguration without the current members.
     public void Simulator_seeds_that_once_failed_now_pass(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
 

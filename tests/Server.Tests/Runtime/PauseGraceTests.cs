@@ -3,7 +3,8 @@ using Coordination.Server.Runtime;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// A late tick means that the process was paused. The server then reads its sockets for a grace period before expiring sessions.
+/// A tick (the timer that expires sessions) that runs late means that the process was paused. The server then reads its sockets for a grace
+/// period before it expires any session, because pings may have arrived during the pause.
 /// </summary>
 public sealed class PauseGraceTests
 {
@@ -45,7 +46,9 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(15_500, 1_000));
     }
 
-    /// <summary>The tick was late because the iteration waited for the disk, so the server was busy and not paused.</summary>
+    /// <summary>
+    /// The tick is late because the event loop was waiting for the disk. The server was busy, not paused, so it needs no grace period.
+    /// </summary>
     [Fact]
     public void Tick_that_becomes_due_during_a_loop_iteration_is_not_mistaken_for_a_process_pause()
     {

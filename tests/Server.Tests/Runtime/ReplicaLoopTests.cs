@@ -13,7 +13,7 @@ public sealed class ReplicaLoopTests
         ScriptedConnection client = await server.ConnectAsync();
         long deadline = await server.Loop.CallAsync(static (replica, _) => replica.Links.Single().Session!.Bucket!.Deadline);
 
-        // Resume just after the session deadline, too soon for the server to detect that it was paused.
+        // The pause ends just after the session deadline, so the expiry timer is not late enough for the server to detect a pause.
         server.Time.Advance(TimeSpan.FromMilliseconds(deadline + 100 - new MonotonicClock(server.Time).Milliseconds));
         client.Arrive(LoopDriver.Ping());
         server.Time.Advance(TimeSpan.FromSeconds(1));

@@ -83,7 +83,7 @@ public sealed class SessionPasswordTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Server_that_always_had_a_secret_accepts_Apache_passwords_only_for_Apache_sessions(bool isMember)
+    public void Server_that_always_had_a_secret_accepts_Apache_style_passwords_only_for_sessions_that_Apache_created(bool isMember)
     {
         SessionPasswords keyed = new(Secret, SessionIds.First(3, SessionPasswords.AlwaysKeyedMilliseconds)) { AreShared = isMember };
         long own = SessionIds.First(1, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds());

@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Checks a member's disk commands against a model under random leader changes and crashes. Completed commands must survive, and the others
-/// must take effect in order and atomically, or not at all.
+/// Runs random disk commands (append, truncate, install a snapshot, save epochs) with crashes, and checks the files against a model.
+/// Completed commands must survive, and the others must take effect in order and atomically, or not at all.
 /// </summary>
 public sealed class DiskCommandTests
 {
@@ -76,7 +76,7 @@ public sealed class DiskCommandTests
     }
 
     [Fact]
-    public void Random_runs_with_crashes_lose_no_confirmed_write()
+    public void Random_disk_commands_interrupted_by_crashes_lose_no_completed_write()
     {
         int seeds = TestScale.Of(50, 600, 5000);
         int crashes = 0;

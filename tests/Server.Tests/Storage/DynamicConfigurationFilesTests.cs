@@ -58,7 +58,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void ReadReplacedBy_returns_the_configuration_before_a_proposal_regardless_of_zoo_cfg()
+    public void ReadReplacedBy_finds_the_configuration_that_preceded_a_proposed_one_even_if_zoo_cfg_does_not_name_it()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);

@@ -51,7 +51,7 @@ public sealed class EpochFilesTests
     [InlineData(null)]
     [InlineData("4")]
     [InlineData("torn")]
-    public void Log_with_a_later_epoch_than_currentEpoch_is_refused_unless_that_epoch_was_saved_as_pending(string? announced)
+    public void Log_with_a_later_epoch_than_currentEpoch_is_refused_unless_a_pending_epoch_file_names_that_epoch(string? announced)
     {
         SimulatedDisk disk = Disk(accepted: 6, current: 4);
         if (announced is not null)

@@ -44,7 +44,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Changed_byte_in_a_log_is_refused_or_loses_at_most_the_last_record()
+    public void Log_with_a_corrupt_byte_is_refused_or_loses_at_most_its_last_record()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -193,7 +193,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Missing_log_in_the_middle_is_refused_as_a_gap()
+    public void Start_is_refused_if_a_missing_log_file_leaves_a_gap_in_the_history()
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Delete(Golden.File("snapshot.25"));

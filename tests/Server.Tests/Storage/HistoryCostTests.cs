@@ -31,7 +31,7 @@ public sealed class HistoryCostTests
     }
 
     [Fact]
-    public void Log_written_before_a_restart_is_scanned_only_once()
+    public void Locating_and_then_reading_history_scans_a_log_from_before_the_restart_only_once()
     {
         OpenWithLog().Dispose();
         using StorageEngine engine = StorageEngine.Open(_disk, Options);

@@ -206,7 +206,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Purge_for_low_disk_space_keeps_only_the_logs_that_are_being_read()
+    public void Purge_for_low_disk_space_deletes_obsolete_logs_except_those_that_are_being_read()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options);
         for (int zxid = 1; zxid < 101; zxid += 20)

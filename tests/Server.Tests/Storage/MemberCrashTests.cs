@@ -52,8 +52,8 @@ public sealed class MemberCrashTests
     }
 
     /// <summary>
-    /// The snapshot's zxid is before, inside, at the end of, or beyond the existing history. A snapshot at the end leaves no gap, so the
-    /// old files may stay.
+    /// The installed snapshot's zxid is before, inside, at the end of, or beyond the existing history. If it equals the last logged zxid,
+    /// the history has no gap, so the install need not delete the old files.
     /// </summary>
     [Theory]
     [InlineData(4)]

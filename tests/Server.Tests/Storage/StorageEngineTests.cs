@@ -89,7 +89,8 @@ public sealed class StorageEngineTests : IDisposable
     }
 
     /// <summary>
-    /// Otherwise the log would be skipped as older than the snapshot, its transactions would be lost, and the next log would overwrite it.
+    /// If a misnamed log were accepted, recovery would skip it as older than the snapshot and lose its transactions, and the next log would
+    /// overwrite it.
     /// </summary>
     [Fact]
     public void Log_whose_name_does_not_match_its_first_zxid_is_refused()

@@ -153,7 +153,8 @@ public sealed class StorageUnitTests
     }
 
     /// <summary>
-    /// Otherwise a frequently restarted server would never write a snapshot, and would replay all of its logs at each start.
+    /// If the count began at zero after each restart, a frequently restarted server would never write a snapshot, and would replay all of
+    /// its logs at each start.
     /// </summary>
     [Theory]
     [InlineData(20, 0)]

@@ -11,7 +11,7 @@ public sealed class DenseBlocksTests
     [InlineData(2_000, 2_000)]
     [InlineData(22_000, 22_000)]
     [InlineData(1, 12_000)]
-    public void Overwriting_znode_data_at_random_corrupts_nothing_and_adds_at_most_one_third_of_memory_overhead(int smallest, int largest)
+    public void Overwriting_znode_data_at_random_corrupts_nothing_and_keeps_the_memory_overhead_within_one_third(int smallest, int largest)
     {
         Slab<ZnodeRecord> znodes = new();
         ContentBlocks blocks = new(znodes, denseFrom: 200_000);

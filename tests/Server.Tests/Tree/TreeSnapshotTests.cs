@@ -81,7 +81,7 @@ public sealed class TreeSnapshotTests
     }
 
     [Fact]
-    public void Subtree_deleted_during_a_snapshot_is_written_parents_first()
+    public void Snapshot_still_contains_a_subtree_that_is_deleted_while_the_snapshot_is_being_written()
     {
         var tree = new DataTree();
         tree.Create("/a", [1], AclTable.OpenList, 0, 1, new Zxid(1), 1, out _);

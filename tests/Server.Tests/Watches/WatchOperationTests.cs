@@ -230,7 +230,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void Restored_watches_send_no_events_for_unreadable_znodes()
+    public void SetWatches2_sends_no_events_for_znodes_that_the_client_may_not_read()
     {
         Acl[] hidden = [new(Permissions.Write | Permissions.Create, "world", "anyone")];
         _client.Create("/d", acl: hidden);

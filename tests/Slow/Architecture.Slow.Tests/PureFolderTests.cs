@@ -5,8 +5,9 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>
-/// The server's pure folders must be deterministic: no tasks, threads, locks, clocks, randomness, files, sockets or loggers, and no
-/// dependence on hash table order. Their code takes the time as an argument and returns effects as values.
+/// The server folders that docs/internals/architecture.md marks as pure must be deterministic: no tasks, threads, locks, clocks,
+/// randomness, files, sockets or loggers, and no dependence on hash table order. Their code takes the time as an argument and returns
+/// effects as values.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class PureFolderTests

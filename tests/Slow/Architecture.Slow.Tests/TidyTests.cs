@@ -20,7 +20,7 @@ public sealed class TidyTests
     private static readonly string[] Everything = ["src", "tests", "samples", "bench"];
 
     [Fact]
-    public void Types_stay_within_the_line_limit_across_all_their_partials() => Assert.Equal(
+    public void Types_stay_within_the_line_limit_counting_all_their_partial_declarations() => Assert.Equal(
         Allowed("type"),
         Types().Select(static type => (type.Key, Lines: type.Sum(LinesOf)))
             .Where(static type => type.Lines > LongestType).ToDictionary(StringComparer.Ordinal));

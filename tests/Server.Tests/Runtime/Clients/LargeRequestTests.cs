@@ -15,7 +15,7 @@ public sealed class LargeRequestTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Write_is_answered_before_other_clients_large_reads_which_are_all_answered_later(bool afterWrites)
+    public void Write_does_not_wait_for_a_burst_of_large_reads_from_other_clients_and_every_read_is_still_answered(bool afterWrites)
     {
         using TrafficDriver server = WithLargeZnode(new TrafficLimits());
         ScriptedConnection[] readers = Connect(server, 30);
@@ -73,7 +73,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Clients_that_never_read_delay_other_large_reads_only_briefly()
+    public void Large_reads_are_delayed_only_briefly_by_clients_that_never_consume_their_responses()
     {
         using TrafficDriver server = WithLargeZnode(new TrafficLimits { MaxTotalUnread = 8 * Large });
         ScriptedConnection[] nonReader = Connect(server, 4);

@@ -14,7 +14,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
 /// <summary>
-/// Runs a standalone server's loop with a real disk and no sockets, on a test clock that the loop takes for the system clock.
+/// Runs a standalone server's event loop with a real disk and no sockets. The test controls the clock, but the event loop is not told so
+/// and behaves as it does with the system clock.
 /// </summary>
 internal sealed class LoopDriver : IDisposable
 {

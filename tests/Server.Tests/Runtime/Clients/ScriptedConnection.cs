@@ -26,7 +26,6 @@ internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> 
 
     public override int Unsent => (int)_unsent;
 
-    /// <summary>Simulates bytes arriving from the peer.</summary>
     public void Arrive(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)

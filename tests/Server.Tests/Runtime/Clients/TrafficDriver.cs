@@ -63,7 +63,7 @@ internal sealed class TrafficDriver : IDisposable
 
     public IReadOnlyCollection<string> Log => _logger.Lines();
 
-    /// <summary>Whether the next iteration has work.</summary>
+    /// <summary>Whether the next event loop iteration has inputs to handle or responses to produce.</summary>
     public bool HasWaiting => _posted.Count > 0 || Replica.HasWaitingResponses;
 
     public void Dispose()
@@ -127,7 +127,7 @@ internal sealed class TrafficDriver : IDisposable
         RunAll();
     }
 
-    /// <summary>Runs one iteration: the queued inputs, then the timers, then the outbox.</summary>
+    /// <summary>Runs one event loop iteration: handles queued inputs, runs due timers, then processes log entries and replies.</summary>
     public void RunIteration()
     {
         List<LoopInput> inputs = _posted;

@@ -80,7 +80,7 @@ public sealed class UnreadOutputTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Client_with_large_reads_queued_after_a_write_is_disconnected_only_if_it_never_reads_the_replies(bool reads)
+    public void Client_that_pipelines_large_reads_after_a_write_is_disconnected_only_if_it_never_consumes_the_replies(bool reads)
     {
         const int Reads = 100;
         using TrafficDriver server = new(Limits with { BytesPerIteration = 10 * TrafficLimits.RequestCost });
@@ -114,7 +114,8 @@ public sealed class UnreadOutputTests
     }
 
     /// <summary>
-    /// The server does not process a client's pings while that client has unread responses, so reading them must keep the session alive.
+    /// The server does not process a client's pings while that client has unread responses. The session would therefore expire, unless the
+    /// server counts the client's progress in reading those responses as a sign of life.
     /// </summary>
     [Fact]
     public void Session_stays_alive_while_its_client_reads_responses()
@@ -141,7 +142,8 @@ public sealed class UnreadOutputTests
     }
 
     /// <summary>
-    /// A socket reports sent data only in buffer-sized steps, which for a slow reader can be more than a session timeout apart.
+    /// The server sees a client's progress in reading only in steps the size of a socket buffer. For a slow client these steps can be more
+    /// than a session timeout apart, so the mere arrival of a ping must also keep the session alive.
     /// </summary>
     [Fact]
     public void Session_stays_alive_while_its_client_sends_pings_that_are_not_yet_processed()
@@ -237,7 +239,7 @@ public sealed class UnreadOutputTests
     }
 
     [Fact]
-    public void Requests_queued_after_a_write_are_limited_in_bytes_and_all_are_answered()
+    public void Server_limits_the_total_size_of_requests_queued_behind_a_write_and_still_answers_all_of_them()
     {
         const int Each = 100 << 10;
         TrafficLimits limits = new() { MaxWaitingBytes = Each };

@@ -12,7 +12,7 @@ public sealed class HangingDiskTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Hanging_disk_blocks_only_the_writes_of_clients_connected_to_that_server(bool isLeaders)
+    public async Task Member_with_a_hanging_disk_still_serves_reads_and_does_not_block_writes_through_other_members(bool isLeaders)
     {
         using ManualResetEventSlim hangs = new();
         using ManualResetEventSlim responses = new();

@@ -11,7 +11,10 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A create that joins the queue of a held lock is delayed, so that it shares its fsync with the next write.</summary>
+/// <summary>
+/// When a client creates a znode to wait for a lock that another client holds, the server briefly delays logging the create, so that the
+/// create can share an fsync with the next write.
+/// </summary>
 public sealed class CommitDelayTests
 {
     private readonly FakeTimeProvider _time = new();
@@ -21,7 +24,7 @@ public sealed class CommitDelayTests
     public CommitDelayTests() => _delay = new(new MonotonicClock(_time));
 
     [Fact]
-    public void Delayed_lock_create_is_logged_in_the_same_batch_as_the_next_write()
+    public void Create_that_joins_a_lock_queue_is_delayed_and_logged_in_the_same_batch_as_the_next_write()
     {
         Assert.Empty(Write(entries: 1, joinsQueue: true));
         Assert.Empty(Write(entries: 0));
@@ -31,7 +34,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public void Commit_is_delayed_only_for_a_single_create_that_joins_a_lock_queue()
+    public void Log_batch_is_delayed_only_if_its_sole_entry_is_a_create_that_joins_a_lock_queue()
     {
         Assert.Equal([1], Write(entries: 1));
         Assert.Equal([2, 3], Write(entries: 2, joinsQueue: true));
@@ -39,7 +42,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public void Stopping_the_server_flushes_a_delayed_lock_create()
+    public void Stopping_the_server_flushes_the_delayed_create_of_a_lock_znode()
     {
         Write(entries: 1, joinsQueue: true);
 
@@ -91,7 +94,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Delayed_lock_creates_are_answered_and_durable_even_if_no_other_write_follows()
+    public async Task Delayed_create_of_a_lock_znode_is_answered_and_durable_even_if_no_other_write_follows()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using (RawClient client = await ConnectAsync(server))
@@ -114,7 +117,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Running_server_commits_a_delayed_lock_create_together_with_the_next_write()
+    public async Task Running_server_commits_the_delayed_create_of_a_lock_znode_together_with_the_next_write()
     {
         using TempDirectory directory = new();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());
@@ -129,7 +132,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Restore_during_a_commit_delay_does_not_fault_the_server()
+    public async Task Restoring_a_backup_while_a_commit_is_being_delayed_does_not_fault_the_server()
     {
         using TempDirectory directory = new();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());
@@ -181,7 +184,7 @@ public sealed class CommitDelayTests
         return [.. batch.Entries.Select(static entry => entry.Zxid.Value)];
     }
 
-    /// <summary>A frozen clock under which no commit delay expires. The server treats it as the system clock.</summary>
+    /// <summary>A frozen clock, so that no commit delay expires. The server does not recognize it as a test clock.</summary>
     private sealed class StoppedTime : TimeProvider
     {
         private readonly long _now = System.GetTimestamp();

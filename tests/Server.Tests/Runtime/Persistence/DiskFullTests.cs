@@ -53,7 +53,7 @@ public sealed class DiskFullTests : IDisposable
     }
 
     [Fact]
-    public async Task Disk_full_error_is_sent_after_the_sessions_earlier_writes()
+    public async Task Disk_full_error_is_sent_only_after_the_replies_to_earlier_writes_of_the_same_session()
     {
         FailingDisk disk = new() { Available = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
@@ -138,7 +138,7 @@ public sealed class DiskFullTests : IDisposable
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1], CreateMode.Ephemeral)).Header.Error);
         }
 
-        // Apache keeps all of its snapshots by default.
+        // Simulate a directory taken over from Apache, which by default never purges its snapshots.
         string snapshot = Assert.Single(Snapshots());
         string versions = Path.GetDirectoryName(snapshot)!;
         for (int i = 1; i < 9; i++)
@@ -157,7 +157,9 @@ public sealed class DiskFullTests : IDisposable
             Assert.Equal(before, Snapshots().Length);
     }
 
-    /// <summary>Writes can continue because the log may be on another disk, or the disk may be full only briefly.</summary>
+    /// <summary>
+    /// A snapshot that runs out of space is no reason to stop writes: the log may be on another disk, or the disk may be full only briefly.
+    /// </summary>
     [Theory]
     [InlineData("open")]
     [InlineData("pwrite")]

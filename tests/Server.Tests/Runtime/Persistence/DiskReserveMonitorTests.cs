@@ -17,7 +17,7 @@ public sealed class DiskReserveMonitorTests
     private readonly List<Action> _asked = [];
 
     [Fact]
-    public void Free_space_check_is_queued_once_writes_use_half_the_headroom_and_runs_inline_once_they_use_all()
+    public void Disk_is_checked_in_the_background_after_writes_fill_half_the_usable_space_and_inline_after_they_fill_it()
     {
         DiskReserveMonitor watch = Watch();
         watch.Wrote(1 << 20);

@@ -70,7 +70,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Rewriting_a_damaged_session_passwords_file_as_advised_still_rejects_guessable_passwords()
+    public async Task Guessable_passwords_stay_rejected_after_a_damaged_session_passwords_file_is_fixed_as_the_error_advises()
     {
         await using EmbeddedServer server = await StartAsync(null);
         using RawClient client = await ConnectAsync(server);

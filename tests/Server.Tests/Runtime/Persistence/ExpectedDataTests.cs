@@ -4,7 +4,10 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>With automatic creation disabled, a wrong path must not be treated as an empty database.</summary>
+/// <summary>
+/// If automatic creation of the data directory or database is disabled, a server that is given a wrong path must not treat that path as an
+/// empty database.
+/// </summary>
 public sealed class ExpectedDataTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -46,7 +49,8 @@ public sealed class ExpectedDataTests : IDisposable
     }
 
     /// <summary>
-    /// An Apache server looks for the file in the log directory, but Apache's script creates it in the snapshot directory.
+    /// Both places are accepted because an Apache server looks for the <c>initialize</c> file in the log directory, but Apache's script
+    /// creates it in the snapshot directory.
     /// </summary>
     [Theory]
     [InlineData("data")]

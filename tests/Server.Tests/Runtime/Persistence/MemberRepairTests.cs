@@ -16,7 +16,7 @@ public sealed class MemberRepairTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
 
     [Fact]
-    public void Member_with_a_damaged_log_keeps_its_files_and_cannot_vote_even_after_the_log_is_cut_by_hand()
+    public void Member_with_a_damaged_log_keeps_its_files_and_cannot_vote_even_after_the_log_is_truncated_manually()
     {
         SimulatedDisk disk = Damaged();
         byte[] damaged = disk.Get(Log);
@@ -91,7 +91,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Accepting_data_loss_salvages_a_damaged_log_and_deletes_the_marker_file()
+    public void The_accept_data_loss_file_makes_a_member_keep_the_intact_part_of_a_damaged_log_and_is_then_deleted()
     {
         SimulatedDisk disk = Damaged();
         byte[] damaged = disk.Get(Log);
@@ -108,7 +108,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Commit_record_keeps_the_newest_epoch_gaps_and_is_treated_as_empty_if_unreadable()
+    public void The_commitRecord_file_remembers_where_recent_epochs_ended_and_is_treated_as_empty_if_corrupt()
     {
         SimulatedDisk disk = Healthy();
         CommitRecordFile file = new(disk, Options);

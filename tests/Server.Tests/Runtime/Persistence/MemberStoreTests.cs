@@ -28,7 +28,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void Untrusted_member_writes_no_snapshot_across_restarts_until_it_installs_one_from_the_leader()
+    public void Empty_member_that_may_not_vote_writes_no_snapshot_until_it_receives_one_from_the_leader()
     {
         SimulatedDisk disk = new();
         StorageOptions options = Options with { TrustsEmpty = false };

@@ -43,7 +43,8 @@ public sealed class MemberVoteTests
     }
 
     /// <summary>
-    /// Release 0.1.1 does not record that it refused a leader, so only the gaps in the commit record can reveal a forked history.
+    /// Release 0.1.1 does not record that a member refused to follow a leader. A history that diverged from the leader's can then be
+    /// detected only from the epoch boundaries (<c>Gaps</c>) in the member's commitRecord file.
     /// </summary>
     [Fact]
     public void Accepting_data_loss_keeps_a_members_history_if_it_has_no_record_of_refusing_to_follow_a_leader()
@@ -57,7 +58,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Deleting_the_resync_file_restores_the_commit_record_of_a_history_that_the_operator_rejected()
+    public void Operator_can_undo_the_rejection_of_a_members_history_by_deleting_the_needsResync_file()
     {
         SimulatedDisk disk = Member(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut);
         disk.Put(Permission, []);
@@ -115,7 +116,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Accepting_data_loss_salvages_a_damaged_member_even_if_it_was_excluded_for_foreign_data()
+    public void Accepting_data_loss_lets_a_damaged_member_vote_even_if_it_was_excluded_for_having_another_ensembles_data()
     {
         SimulatedDisk disk = Member(HistoryTraits.KeptOut);
         new ResyncFile(disk, Options).Write("damaged");
@@ -124,7 +125,10 @@ public sealed class MemberVoteTests
         Assert.Equal((true, Last), (start.IsTrusted, start.Last));
     }
 
-    /// <summary>Apache ZooKeeper and release 0.1.1 never record that a digest was verified, so their data keeps its vote.</summary>
+    /// <summary>
+    /// Apache ZooKeeper and release 0.1.1 never record that a digest matched the tree, so a mismatch in data that they wrote does not stop
+    /// the member from voting.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -146,7 +150,7 @@ public sealed class MemberVoteTests
     [InlineData(0u, true)]
     [InlineData(10u, true)]
     [InlineData(11u, false)]
-    public void Member_keeps_its_vote_if_a_wrong_digest_in_the_log_was_never_verified(uint matched, bool votes)
+    public void Digest_mismatch_during_log_replay_stops_a_member_from_voting_only_if_that_digest_matched_before(uint matched, bool votes)
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         using (var store = MemberStore.Open(disk, Options))

@@ -28,7 +28,7 @@ public sealed class SkippedDamageTests
     [InlineData(30, 25)]
     [InlineData(30, 30)]
     [InlineData(60, 50)]
-    public void Member_keeps_its_vote_if_the_snapshot_covers_the_damaged_transaction(int snapshot, int damaged)
+    public void Member_can_still_vote_if_its_snapshot_already_contains_the_transaction_that_is_damaged_in_the_log(int snapshot, int damaged)
     {
         SimulatedDisk healthy = Member(snapshot);
         for (int at = 0; at < RecordLength; at++)
@@ -58,7 +58,7 @@ public sealed class SkippedDamageTests
     [InlineData(31, 31)]
     [InlineData(30, 31)]
     [InlineData(25, 40)]
-    public void Member_loses_its_vote_if_a_transaction_after_the_snapshot_is_damaged(int first, int second)
+    public void Member_cannot_vote_if_a_transaction_after_its_snapshot_is_damaged(int first, int second)
     {
         SimulatedDisk disk = Member(30);
         Flip(disk, first);
@@ -83,7 +83,7 @@ public sealed class SkippedDamageTests
     [InlineData("lost log", "\"without a vote\"")]
     [InlineData("needsResync", "\"without a vote\"")]
     [InlineData("currentEpoch", "refused")]
-    public async Task Verify_predicts_whether_a_member_with_damaged_files_would_start_and_could_vote(string fault, string expected)
+    public async Task The_verify_command_predicts_whether_a_member_with_damaged_files_would_start_and_could_vote(string fault, string expected)
     {
         SimulatedDisk disk = Member(40);
         if (fault.EndsWith("damage", StringComparison.Ordinal))

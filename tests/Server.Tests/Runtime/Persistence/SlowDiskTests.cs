@@ -110,7 +110,7 @@ public sealed class SlowDiskTests : IDisposable
     }
 
     [Fact]
-    public async Task Fsync_within_the_threshold_is_not_logged()
+    public async Task Fsync_faster_than_SlowSyncThreshold_is_not_logged()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SlowSyncThreshold = TimeSpan.FromHours(1);

@@ -6,7 +6,8 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class SnapshotPipelineTests
 {
     /// <summary>
-    /// The next leader may truncate the recovered history, so it must not reach a snapshot, even while the member is suspended.
+    /// The next leader may truncate transactions that the member recovered from its log, so no snapshot may include them yet. This holds
+    /// even while the member is suspended for lack of disk space.
     /// </summary>
     [Fact]
     public void Restarted_member_writes_no_snapshot_until_it_has_synchronized_with_a_leader()

@@ -12,7 +12,8 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class SyncInPlaceTests
 {
     /// <summary>
-    /// Until the fsync starts, the log entries are still in the outboxes, and a replacement thread would write them again.
+    /// The watchdog replaces an event loop thread that is stuck in an fsync. Before the fsync starts, the log entries are still queued for
+    /// writing, so a replacement thread would write them a second time.
     /// </summary>
     [Fact]
     public void Watchdog_replaces_the_loop_thread_only_after_its_fsync_has_started()

@@ -55,7 +55,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Purging_keeps_the_older_snapshot_that_replaced_an_unparsable_one_at_startup()
+    public void Purging_keeps_the_older_snapshot_that_recovery_used_because_the_newest_one_was_unparsable()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -103,7 +103,8 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     /// <summary>
-    /// An Apache follower's logs skip the transactions of a snapshot that it received. Zxids cannot reveal such a gap between epochs.
+    /// When an Apache follower receives a snapshot, the transactions in it never reach the follower's logs. If that gap falls between two
+    /// epochs, the zxids do not reveal it, so falling back to an older snapshot would silently lose data.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -127,7 +128,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_reports_an_unparsable_snapshot_and_that_the_server_can_still_start()
+    public async Task The_verify_command_reports_an_unparsable_snapshot_and_that_the_server_can_still_start()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -142,7 +143,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Server_starts_after_any_snapshot_byte_is_changed_even_if_the_checksums_still_match(bool loadAhead)
+    public void Server_starts_even_if_a_snapshot_has_a_corrupt_byte_that_its_checksums_do_not_reveal(bool loadAhead)
     {
         WriteHistory();
         Dictionary<string, byte[]> files =

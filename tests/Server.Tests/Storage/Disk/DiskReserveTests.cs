@@ -88,7 +88,7 @@ public sealed class DiskReserveTests
     [InlineData(110, 8, 7, false)]
     [InlineData(99, 70, 25, false)]
     [InlineData(99, 70, 26, true)]
-    public void Snapshot_on_a_full_disk_must_free_at_least_its_own_size_or_enough_to_resume_writes(
+    public void Full_disk_triggers_a_snapshot_only_if_purging_then_gains_the_snapshot_size_or_enough_to_resume_writes(
         long free, long length, long gain, bool isWorthIt)
     {
         DiskReserve reserve = Reserve(100 * Mebi);

@@ -63,7 +63,7 @@ public sealed class UncertainTailTests
     [InlineData("log.1")]
     [InlineData("log.6")]
     [InlineData("snapshot.0")]
-    public void Recovery_fsyncs_every_file_that_it_reads_so_that_a_power_loss_cannot_undo_it(string name)
+    public void Recovery_fsyncs_every_file_that_it_reads_so_that_the_recovered_state_survives_a_power_loss(string name)
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
