@@ -48,7 +48,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
             await AnsweredAsync(Replicas, "stock", "grpc", "orders");
             await AssertTracedAsync(gateway, traces);
 
-            // Failures count only from here on, because the gateway may not have discovered the instances earlier.
+            // Count failures only from here on. Earlier calls may fail because the gateway has not yet discovered the service instances.
             _isRestarting = true;
             Interlocked.Exchange(ref _calls, 0);
             await Task.WhenAll(RestartAsync(app, "stock", "stock", "grpc"), RestartAsync(app, "orders", "orders"));

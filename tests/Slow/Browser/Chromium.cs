@@ -31,8 +31,8 @@ public sealed class Chromium : IAsyncLifetime
                 "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
                 "--disable-component-update", "--disable-sync",
 
-                // Disables the renderers for Chromium's own UI, which use more CPU than the tests. This switch overrides Playwright's list
-                // of disabled features, so it repeats the entries for features that delay input or contact other hosts.
+                // Disables the renderers for Chromium's own UI, which use more CPU than the tests. This switch overrides Playwright's own
+                // list of disabled features, so it must also disable the features that delay input or contact other hosts.
                 "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,"
                     + "PaintHolding,AimEnabled,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,Translate",
             ],

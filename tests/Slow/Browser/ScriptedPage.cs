@@ -27,7 +27,7 @@ public sealed class ScriptedPage(Chromium chromium) : IAsyncLifetime
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Reloads and returns the page, which has received no event yet.</summary>
+    /// <summary>Reloads the page and returns it. The reloaded page has not received any event yet.</summary>
     public async Task<IPage> OpenAsync(int width = 1180)
     {
         if (_host is null)

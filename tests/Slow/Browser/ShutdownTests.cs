@@ -39,7 +39,7 @@ public sealed class ShutdownTests(Chromium chromium)
 
         Assert.Equal(0, await joined.StopAsync());
 
-        // Read once, without polling: the instance must have deregistered itself instead of leaving that to session expiry.
+        // Read once, without polling. Polling would also pass if the instance did not deregister and its session merely expired.
         RawReply reply = await client.CallAsync(OpCode.GetChildren2, new GetChildren2Request("/services/liveboard", Watch: false));
         Assert.Equal(1, reply.As<GetChildren2Response>().Stat.NumChildren);
         await host.SeesInstancesAsync(1);

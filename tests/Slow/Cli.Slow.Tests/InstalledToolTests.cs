@@ -18,7 +18,7 @@ public sealed class InstalledToolTests
     private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024"];
 
     [Fact]
-    public async Task The_installed_tool_runs_a_secure_ensemble_and_undoes_a_delete_under_load()
+    public async Task The_installed_CLI_runs_a_secure_ensemble_and_restores_deleted_znodes_under_load()
     {
         await using var tool = new InstalledTool();
         await tool.InstallAsync();
@@ -70,7 +70,7 @@ public sealed class InstalledToolTests
         Assert.Equal((21, "€"), (received.Vat, received.Currency));
     }
 
-    /// <summary>Each command holds the lock until its standard input is closed.</summary>
+    /// <summary>Runs two <c>lock</c> commands that compete for one lock. Each holds the lock until its standard input is closed.</summary>
     private static async Task RunTwoCommandsUnderOneLockAsync(InstalledTool tool)
     {
         RunningProcess Start(string name) => tool.Start(

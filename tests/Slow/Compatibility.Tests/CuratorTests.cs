@@ -23,7 +23,7 @@ public sealed class CuratorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curator_and_Coordination_latches_take_part_in_one_election(bool apache)
+    public async Task Curator_and_Coordination_leader_latches_take_part_in_the_same_election(bool apache)
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);
@@ -49,7 +49,7 @@ public sealed class CuratorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curator_and_Coordination_discover_each_others_instances(bool apache)
+    public async Task Curator_and_Coordination_discover_each_others_service_instances(bool apache)
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);

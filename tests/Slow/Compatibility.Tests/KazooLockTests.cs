@@ -41,7 +41,7 @@ public sealed class KazooLockTests
     }
 
     [Fact]
-    public async Task A_stock_kazoo_lock_ignores_a_lock_with_Curators_znode_naming()
+    public async Task An_unmodified_kazoo_lock_is_not_blocked_by_a_lock_that_names_its_znodes_as_Curator_does()
     {
         Peers.Require(Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);

@@ -36,7 +36,7 @@ public sealed class KerberosNameTests
     private static readonly string[] ReplacementParts = ["x", "<", "0", "$0", "$0", "$1", "$1", "$2", "$01", @"\$", @"\\", @"\1", "$", "$$", "$&", "${1}", @"\"];
 
     [Fact]
-    public async Task A_principal_mapping_rule_either_matches_Apaches_result_or_is_rejected()
+    public async Task A_Kerberos_principal_mapping_rule_either_gives_the_same_result_as_in_Apache_or_is_rejected()
     {
         Peers.Require(Peer.Apache);
         Random random = new(26);

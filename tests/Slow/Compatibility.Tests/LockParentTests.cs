@@ -11,7 +11,7 @@ namespace Coordination.Compatibility.Tests;
 public sealed class LockParentTests
 {
     [Fact]
-    public async Task Curator_and_kazoo_share_locks_whose_parents_are_deleted_and_recreated()
+    public async Task Locks_shared_with_Curator_and_kazoo_keep_working_when_their_parent_znodes_are_deleted_and_recreated()
     {
         await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
         (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (fixture.Client, fixture[0], fixture[1]);

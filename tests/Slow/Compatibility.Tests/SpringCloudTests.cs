@@ -11,7 +11,7 @@ namespace Coordination.Compatibility.Tests;
 public sealed class SpringCloudTests
 {
     [Fact]
-    public async Task Spring_Cloud_can_build_a_URI_for_a_default_service_registration()
+    public async Task Spring_Cloud_can_build_a_URI_for_a_service_instance_registered_without_a_URI_template()
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);

@@ -1,8 +1,11 @@
 namespace Coordination.Fuzz.Tests;
 
-/// <summary>Thrown when a frame violates a rule.</summary>
+/// <summary>Thrown when the fuzzer finds an input that violates one of the rules that it checks.</summary>
 internal sealed class FuzzFailure(string rule, string detail) : Exception($"{rule}: {detail}")
 {
-    /// <summary>The violated rule. It has no details of the frame, so the shrinker can use it to recognize the same failure.</summary>
+    /// <summary>
+    /// The violated rule, without details of the frame. The fuzzer compares this text to recognize the same failure while it minimizes the
+    /// input.
+    /// </summary>
     public string Rule { get; } = rule;
 }

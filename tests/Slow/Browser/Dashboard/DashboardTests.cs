@@ -156,7 +156,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task A_job_shows_its_error_as_text_and_can_be_paused_and_triggered()
+    public async Task The_dashboard_shows_a_jobs_error_as_plain_text_and_can_pause_and_trigger_the_job()
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync("/scheduled-jobs/report/state", """

@@ -35,7 +35,7 @@ public sealed class BackupFileTests
     [Theory]
     [InlineData(1, "b")]
     [InlineData(3, "b.gz")]
-    public async Task Overwrite_renames_the_existing_file_unless_it_is_an_older_backup_of_the_same_ensemble(int members, string name)
+    public async Task Backup_with_overwrite_keeps_the_old_file_under_a_new_name_unless_it_is_an_older_backup_of_the_same_ensemble(int members, string name)
     {
         await using TestTool tool = new();
         (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");
@@ -72,7 +72,7 @@ public sealed class BackupFileTests
     }
 
     [Fact]
-    public async Task Point_in_time_restores_of_Apache_data_raise_the_epoch_and_can_be_opened_by_Apache()
+    public async Task Each_point_in_time_restore_of_Apache_data_raises_the_epoch_and_Apache_can_load_the_result()
     {
         Peers.Require(Peer.Apache);
         await using TestTool tool = new();

@@ -44,7 +44,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         using CancellationTokenSource loading = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<int[]> load = Task.WhenAll(Enumerable.Range(0, 8).Select(_ => LoadAsync(client, loading.Token)));
 
-        // Without time-based retention, these writes would purge the restore point.
+        // These writes would cause the files needed for the restore to be purged, if files were not also retained by age.
         await AfterMoreWritesAsync(client);
         DateTimeOffset before = DateTimeOffset.UtcNow;
         await AfterMoreWritesAsync(client);
@@ -65,7 +65,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Restoring_the_same_backup_twice_raises_fencing_tokens_and_notifies_clients_each_time()
+    public async Task Each_restore_of_the_same_backup_makes_fencing_tokens_increase_and_tells_clients_that_history_was_reset()
     {
         // After a restore, the servers refuse new sessions until the longest session timeout in the backup has passed, so use a short
         // timeout. Such a short session can expire on a busy machine, so the test retries every call.
@@ -87,12 +87,12 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Cancellation)))!.Data.ToArray());
             Assert.True(await SetAsync(client, 3) > token);
 
-            // Each election takes only milliseconds, so these transfers raise the epoch faster than the clock advances.
+            // These leadership transfers raise the epoch faster than the clock advances, because each election takes only milliseconds.
             for (int i = 0; round == 1 && i < 6; i++)
                 await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Cancellation)).Id % 3) + 1, Cancellation);
             token = await SetAsync(client, 4);
 
-            // A restore on a new machine can derive its epoch only from the clock.
+            // A restore on a new machine sees no old data, so it derives its epoch from the clock. That epoch must still be higher.
             await _tool.SucceedAsync("restore", "backup.gz", "--data-dir", $"elsewhere{round}", "--skip-running-check");
             Assert.True(Directory.GetFiles(_tool.Directory.Combine($"elsewhere{round}/version-2"), "snapshot.*") is [var snapshot]
                 && Convert.ToInt64(Path.GetExtension(snapshot)[1..], 16) > token);
@@ -106,7 +106,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task After_a_restore_a_member_with_old_data_is_rejected_and_an_empty_one_inherits_the_restore_hold()
+    public async Task After_a_restore_a_member_with_old_data_is_rejected_and_an_empty_member_also_blocks_new_sessions_for_a_time()
     {
         await using (CoordinationClient client = Connect())
             await SetAsync(client, 1);
@@ -127,7 +127,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), _log.ToString);
         Assert.Equal(EmbeddedMemberState.Looking, _ensemble[3].State);
 
-        // An empty member receives the restore hold from the leader, and still enforces it after becoming the leader.
+        // After a restore, new sessions are refused for a time (the restore hold). An empty member learns of the hold from the leader, and
+        // still enforces it after becoming the leader itself.
         await _ensemble.StopAsync(3, Cancellation);
         Directory.Delete(Path.Combine(_ensemble[3].DataDirectory, "version-2"), recursive: true);
         await StartAsync(3);

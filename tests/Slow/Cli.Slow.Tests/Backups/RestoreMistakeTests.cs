@@ -20,7 +20,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task Restore_with_join_is_refused_if_it_would_move_a_standalone_servers_zxid_backwards()
+    public async Task Restore_with_the_join_option_is_refused_if_it_would_lower_the_zxid_of_a_standalone_server()
     {
         string snapshot = WriteRestoredSnapshot("used", TimeSpan.Zero);
         EmbeddedServerOptions options = new() { DataDirectory = _tool.Directory.Combine("used"), MaxSessionTimeout = TimeSpan.FromSeconds(1) };
@@ -34,7 +34,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Restore_with_join_rejects_the_snapshot_of_a_restore_that_is_over_a_day_old()
+    public async Task Restore_with_the_join_option_rejects_a_snapshot_written_by_a_restore_more_than_a_day_ago()
     {
         string snapshot = WriteRestoredSnapshot("old", TimeSpan.FromDays(2));
 
@@ -55,7 +55,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Repeating_a_restore_with_join_does_not_modify_the_old_data_saved_by_the_first_restore()
+    public async Task Repeating_a_restore_with_the_join_option_does_not_modify_the_old_data_saved_by_the_first_restore()
     {
         long last = await WriteHistoryAsync("data");
         new CommitRecordFile(PhysicalDisk.Instance, Storage("data")).Replace(CommitRecord.None with { Committed = new Zxid(last) });
@@ -79,7 +79,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_mistyped_directory_and_a_forgotten_log_directory_are_reported()
+    public async Task Restore_reports_a_mistyped_directory_and_an_omitted_log_directory()
     {
         await WriteHistoryAsync("data", "logs");
         string[] restore = ["restore", "data", "--log-dir", "logs", "--overwrite", "--data-dir"];

@@ -17,7 +17,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Creates the data that every test restores. The restore hold depends on the session timeout, so use a short timeout.
+        // Creates the data that every test restores. After a restore, the servers refuse new sessions for as long as the longest session
+        // timeout in the backup, so use a short timeout.
         await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
         await Eventually.HoldsAsync(
             async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
@@ -51,7 +52,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Members_restored_with_join_elect_no_leader_until_the_first_restored_member_starts()
+    public async Task Members_restored_with_the_join_option_elect_no_leader_until_the_member_restored_without_it_starts()
     {
         await using ProcessEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "5000"));
         string snapshot = await RestoreAsync(ensemble.Members[0].DataDirectory);
@@ -64,7 +65,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_standalone_server_refuses_a_directory_restored_with_join()
+    public async Task A_standalone_server_refuses_a_data_directory_restored_with_the_join_option()
     {
         await _tool.SucceedAsync("restore", await RestoreAsync("first"), "--join", "--data-dir", "joined");
 
@@ -77,7 +78,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Logs_replaced_by_a_restore_in_a_separate_log_directory_can_still_be_restored(bool readsConfiguration)
+    public async Task Data_overwritten_by_a_restore_can_be_recovered_even_if_its_logs_were_in_a_separate_directory(bool readsConfiguration)
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new() { Kinds = [MemberKind.Current], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Cancellation);
@@ -119,7 +120,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_long_restore_hold_is_reported_and_the_superuser_can_end_it_through_a_follower()
+    public async Task A_long_block_on_new_sessions_after_a_restore_is_reported_and_the_superuser_can_lift_it_through_a_follower()
     {
         int port = LoopbackPort.Free();
         await using ProcessEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "60000000"));
@@ -196,7 +197,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Starts two of three members. Asserts that they elect no leader and that the member restored with --join logs why it does not vote.
+    /// Starts two of three members. Asserts that they elect no leader, and that the member restored with <c>--join</c> logs its reason for
+    /// not voting.
     /// </summary>
     private static async Task AssertNoLeaderAsync(MemberProcess other, MemberProcess joined)
     {

@@ -21,7 +21,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_restored_queue_numbers_new_items_after_its_highest_item(bool isApache)
+    public async Task New_items_in_a_restored_queue_get_higher_sequence_numbers_than_the_existing_items(bool isApache)
     {
         await StartAsync(isApache);
         await using CoordinationClient client = CoordinationClient.Create(
@@ -53,7 +53,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_imported_queue_numbers_new_items_after_its_highest_item_and_keeps_its_ACL(bool isApache)
+    public async Task An_imported_queue_keeps_its_ACL_and_gives_new_items_higher_sequence_numbers_than_the_existing_items(bool isApache)
     {
         await StartAsync(isApache);
         _tool.WithInput("""

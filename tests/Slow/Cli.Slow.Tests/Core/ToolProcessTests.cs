@@ -47,7 +47,7 @@ public sealed class ToolProcessTests
     }
 
     [Fact]
-    public async Task A_watch_exits_without_an_error_when_its_output_is_closed()
+    public async Task The_watch_command_exits_without_an_error_when_its_output_is_closed()
     {
         await using TestTool tool = await TestTool.StartAsync();
         const string Script = "\"$0\" watch /zookeeper --initial | head -1; exit ${PIPESTATUS[0]}";

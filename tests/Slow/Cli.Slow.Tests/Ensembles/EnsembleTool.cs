@@ -20,7 +20,9 @@ internal static class EnsembleTool
         return last!.Json;
     }
 
-    /// <summary>Runs <c>transfer</c>, and retries only if the AdminServer's 5 s wait for the event loop times out.</summary>
+    /// <summary>
+    /// Runs the <c>transfer</c> command. Retries only if the AdminServer gave up after waiting 5 s for the server's event loop.
+    /// </summary>
     public static async Task<CommandResult> TransferAsync(this TestTool tool, params string[] arguments)
     {
         CommandResult? last = null;

@@ -12,7 +12,7 @@ public sealed class SecureEnsembleTests
     private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
 
     [Fact]
-    public async Task Only_the_administrator_can_operate_an_ensemble_created_by_init()
+    public async Task Only_the_administrator_can_manage_an_ensemble_created_by_the_init_command()
     {
         await using var tool = new TestTool();
         string Ports() => string.Join(',', LoopbackPort.Free(3));

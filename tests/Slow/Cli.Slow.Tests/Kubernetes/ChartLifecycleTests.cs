@@ -85,7 +85,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task Chart_0_1_1_can_be_upgraded_with_reused_values_and_rolled_back()
+    public async Task Chart_version_0_1_1_can_be_upgraded_with_the_Helm_reuse_values_option_and_rolled_back()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3, await ReleasedChartAsync());
@@ -99,7 +99,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task An_upgrade_from_0_1_1_that_also_changes_replicas_is_refused()
+    public async Task An_upgrade_from_chart_version_0_1_1_is_refused_if_it_also_changes_the_replica_count()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3, await ReleasedChartAsync());

@@ -90,7 +90,7 @@ internal sealed class ContainerRuntime(string directory)
     public void SetHosts(IEnumerable<string> lines) => Replace(
         Path.Combine(_etc, "hosts"), Encoding.UTF8.GetBytes(string.Join('\n', ["127.0.0.1 localhost", .. lines, ""])));
 
-    /// <summary>Updates a file so that a container reads either the old or the new content.</summary>
+    /// <summary>Replaces a file's content atomically, so that a container never reads a partly written file.</summary>
     public static void Replace(string path, byte[] content)
     {
         if (File.Exists(path) && File.ReadAllBytes(path).AsSpan().SequenceEqual(content))

@@ -117,9 +117,7 @@ internal sealed class Installation : IAsyncDisposable
         return UntilAsync(() => Workload.Writes >= goal && Workload.Holds > 0, "writes succeed");
     }
 
-    /// <summary>
-    /// Checks that the members are running, but that no pod becomes ready during a period long enough for many elections.
-    /// </summary>
+    /// <summary>Checks that the members are running but that no pod becomes ready, even after enough time for many elections.</summary>
     public async Task RefusesToServeAsync(params int[] members)
     {
         await UntilAsync(() => members.All(id => Member(id).IsLive) && Kubelet.Ready.Length == 0, "the members run but are not ready");

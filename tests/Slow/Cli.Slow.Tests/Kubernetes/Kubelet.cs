@@ -54,8 +54,8 @@ internal sealed class Kubelet : IAsyncDisposable
         (PodInputs? inputs, JsonNode[] services) = (null, []);
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
-            // Reload the Kubernetes objects before scheduling a pod, so that the pod never starts with stale data. As in a real cluster,
-            // running pods see changes after a delay.
+            // Reload the Kubernetes objects before scheduling a pod, so that the pod never starts with stale data. Pods that are already
+            // running see changes only after a delay, as in a real cluster.
             JsonNode[] specs = await _plane.ListAsync($"{Api}/pods");
             if (inputs is null || Rounds % 10 == 0 || specs.Any(static spec => spec.At("spec.nodeName") is null))
             {

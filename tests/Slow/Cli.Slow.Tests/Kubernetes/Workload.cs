@@ -8,7 +8,7 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 /// <summary>
 /// Clients that connect through the Kubernetes Service. They check that a lock never has two holders, that fencing tokens increase, and
 /// that every session sees all acknowledged writes. One client holds a lock for as long as it can. The others open a new session for each
-/// write, because a client with an existing session would not connect to a server that has lost data.
+/// write. A client that kept its session would never connect to a server that has lost data, and so would not detect the loss.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
 {

@@ -43,7 +43,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_passes_arguments_streams_and_fencing_token_to_the_command_and_returns_its_exit_code()
+    public async Task The_lock_command_gives_its_child_the_arguments_standard_IO_and_fencing_token_and_returns_the_childs_exit_code()
     {
         await _client.CreateAsync("/locks");
         await using RunningProcess tool = Start(
@@ -60,7 +60,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_warns_but_runs_the_command_if_the_lock_base_path_exists_only_under_a_chroot()
+    public async Task The_lock_command_still_runs_but_suggests_a_chroot_if_the_lock_base_path_exists_only_under_that_chroot()
     {
         await using IDistributedLockHandle held = await _client.CreateLock("/shop/locks/job").AcquireAsync();
 
@@ -74,7 +74,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_does_not_warn_if_the_lock_base_path_does_not_exist_under_any_chroot()
+    public async Task The_lock_command_does_not_warn_about_a_forgotten_chroot_if_the_lock_base_path_exists_nowhere()
     {
         await _client.CreateAsync("/shop");
 
@@ -85,7 +85,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_forwards_a_signal_to_the_command_and_holds_the_lock_until_the_command_exits()
+    public async Task The_lock_command_forwards_a_signal_to_its_child_process_and_holds_the_lock_until_the_child_exits()
     {
         await using RunningProcess tool = Start("trap 'echo cleaning; read -r line; exit 7' TERM; sleep 600 & echo \"ids $!\"; wait");
         int[] ids = await IdsAsync(tool);
@@ -117,7 +117,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Command_of_a_disconnected_holder_ends_before_the_next_holder_starts()
+    public async Task The_child_process_of_a_disconnected_lock_holder_ends_before_the_next_holder_starts()
     {
         await using var proxy = FaultProxy.Start(_server.ConnectionString);
         await using RunningProcess tool = Start(StubbornFamily, proxy.ConnectionString);

@@ -5,7 +5,9 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
 
-/// <summary>Tests that changing <c>replicas</c> or losing volumes never splits the chart's members into two histories.</summary>
+/// <summary>
+/// Tests that changing <c>replicas</c> or losing volumes never causes a split brain, in which members serve diverging data.
+/// </summary>
 public sealed class ChartMembersTests : IAsyncDisposable
 {
     private readonly ChartPods _pods = new();
@@ -13,7 +15,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     [Theory]
     [InlineData(1, 3)]
     [InlineData(3, 7)]
-    public async Task Added_pods_serve_the_existing_tree_without_a_vote(int before, int after)
+    public async Task Added_pods_serve_the_existing_data_as_non_voting_members(int before, int after)
     {
         await InstallAsync(before);
 
@@ -47,7 +49,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_scaling_down_and_up_again_the_pods_with_leftover_volumes_join_without_a_vote()
+    public async Task After_scaling_down_and_up_again_the_pods_with_leftover_volumes_join_as_non_voting_members()
     {
         await InstallAsync(3);
         await _pods.RenderAsync("replicas=5");
@@ -78,7 +80,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_lost_volume_recovers_automatically_but_two_require_an_operator()
+    public async Task The_ensemble_recovers_automatically_from_one_lost_volume_but_needs_manual_action_after_losing_two()
     {
         await InstallAsync(3);
         await LoseVolumesAsync(3);
@@ -96,7 +98,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Members_do_not_serve_while_one_of_their_voters_belongs_to_a_newly_created_ensemble()
+    public async Task Restarted_members_do_not_serve_while_a_voter_in_their_member_list_runs_a_newly_created_ensemble()
     {
         await InstallAsync(3);
         await _pods.KillAsync(2, 3);
@@ -119,7 +121,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Members_with_a_quorum_stop_serving_when_one_of_their_voters_returns_as_a_new_ensemble()
+    public async Task Members_with_a_quorum_stop_serving_when_a_voter_in_their_member_list_comes_back_running_a_different_ensemble()
     {
         await InstallAsync(3);
         await _pods.KillAsync(2, 3);

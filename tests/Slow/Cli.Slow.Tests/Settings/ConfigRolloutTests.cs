@@ -14,7 +14,7 @@ public sealed class ConfigRolloutTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Config_rollback_restores_every_retained_revision_despite_lost_replies(bool onApache) => OnServerAsync(onApache, static async (tool, server) =>
+    public Task The_config_rollback_command_can_restore_any_retained_revision_even_if_server_replies_are_lost(bool onApache) => OnServerAsync(onApache, static async (tool, server) =>
     {
         foreach (string layout in Layouts)
             await new RandomEdits(tool, layout, seed: 2).RunAsync(server, edits: 70);

@@ -19,7 +19,7 @@ public sealed class QuotaTests : IAsyncDisposable
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task Quotas_are_enforced_and_interchangeable_with_those_of_zkCli(MemberKind kind)
+    public async Task Quotas_are_enforced_and_the_quota_command_interoperates_with_zkCli(MemberKind kind)
     {
         Peers.Require(Peer.Apache);
         await using ServerProcess server = await StartAsync(kind, Enforcing);

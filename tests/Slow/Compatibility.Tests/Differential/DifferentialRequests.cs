@@ -60,7 +60,7 @@ internal static class DifferentialRequests
         Create("createContainer without its flag", "/k0", operation: OpCode.CreateContainer),
     ];
 
-    /// <summary>Omits a createTTL request with a non-TTL mode and no time to live, because that request crashes Apache's server.</summary>
+    /// <summary>Leaves out createTTL with a non-TTL mode and no time to live, because that request crashes Apache's server.</summary>
     private static IEnumerable<DifferentialRequest> TimesToLive() =>
     [
         CreateTtl("createTTL", "/t", CreateMode.PersistentWithTtl, 60_000), CreateTtl("createTTL again", "/t", CreateMode.PersistentWithTtl, 1),

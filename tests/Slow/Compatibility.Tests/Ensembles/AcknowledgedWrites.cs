@@ -12,7 +12,8 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, int window)
 {
     /// <summary>
-    /// The digits reserved for the connection number, which grows by hundreds per round while a server rejects connections.
+    /// The number of digits reserved for the connection number. That number can grow by hundreds per round, because the client keeps
+    /// reconnecting while a server rejects connections.
     /// </summary>
     private const int RunLength = 7;
 
@@ -59,7 +60,8 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
             }
             catch (Exception e) when (e is SocketException or IOException or TimeoutException or OperationCanceledException or ObjectDisposedException)
             {
-                // The requests in flight have an unknown outcome. The delay keeps rejected connections from starving the election of CPU.
+                // The requests in flight have an unknown outcome. Wait before reconnecting, or a tight loop of rejected connections would
+                // take the CPU that the election needs.
                 await Task.Delay(5, CancellationToken.None);
             }
         }

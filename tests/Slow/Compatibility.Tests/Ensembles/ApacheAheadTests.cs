@@ -54,7 +54,8 @@ public sealed class ApacheAheadTests
     }
 
     /// <summary>
-    /// Makes the last member the leader. Coordination servers start faster, but with equal histories the highest ID wins.
+    /// Makes the last member the leader. Although Coordination servers start faster than Apache, the member with the highest ID wins the
+    /// election when all members have the same transactions.
     /// </summary>
     private static async Task LetLeadAsync(ProcessEnsemble ensemble, MemberProcess last)
     {

@@ -152,7 +152,8 @@ internal static class EnsembleInspector
     }
 
     /// <summary>
-    /// Writes no-op transactions to force a digest. Only every 128th transaction has one, and a slow round may write fewer than 128.
+    /// Writes no-op transactions so that the servers record a digest. They record one only for every 128th transaction, and a slow test
+    /// round may write fewer than 128.
     /// </summary>
     private static async Task WriteOnAsync(MemberProcess member)
     {

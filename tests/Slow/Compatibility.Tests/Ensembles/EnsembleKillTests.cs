@@ -77,7 +77,9 @@ public sealed class EnsembleKillTests
         TestReport.Line($"{what}: {rounds}, seed {seed}, {work.Acknowledged} acknowledged writes, {work.Fired} watches fired");
     }
 
-    /// <summary>A request that gets no response also counts as data loss, unless the test itself was cancelled.</summary>
+    /// <summary>
+    /// Whether the exception counts as data loss. A request that gets no response counts too, unless the test itself was cancelled.
+    /// </summary>
     private static bool IsLoss(Exception e) =>
         e is XunitException or IOException or SocketException or TimeoutException or InvalidOperationException
         || (e is OperationCanceledException && !TestContext.Current.CancellationToken.IsCancellationRequested);

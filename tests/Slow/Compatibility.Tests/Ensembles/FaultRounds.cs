@@ -28,7 +28,10 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
 {
     private const string Watched = "/watched";
 
-    /// <summary>The number of writes that must be acknowledged before a round's fault, as a multiple of the window.</summary>
+    /// <summary>
+    /// The number of writes that must be acknowledged before a round injects its fault, as a multiple of the maximum number of requests in
+    /// flight per writer.
+    /// </summary>
     private const int MinWrites = 25;
 
     private readonly AcknowledgedWrites[] _writers = [.. Enumerable.Range(0, ensemble.Members.Count).Select(number => new AcknowledgedWrites(ensemble, number, window))];
@@ -141,8 +144,8 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     }
 
     /// <summary>
-    /// Compares the members, and fails only if they differ in three comparisons. A write that its client abandoned may still be in a paused
-    /// member's socket buffer, and can be applied during a comparison.
+    /// Compares the members, and fails only if they differ three times. One difference can be harmless: a write that its client abandoned
+    /// may still be in a paused member's socket buffer, and be applied in the middle of a comparison.
     /// </summary>
     private async Task VerifyAsync(string where)
     {

@@ -100,8 +100,8 @@ public sealed class HalfwayFollowerTests
     }
 
     /// <summary>
-    /// Connects the proxy to the leader, with retries because the leader may not be listening yet. Failing would close the follower's
-    /// connection to the proxy, and the follower would start another election, which the leader ignores until initLimit.
+    /// Connects the proxy to the leader, and retries because the leader may not be listening yet. If the proxy gave up, it would close the
+    /// follower's connection. The follower would then start another election, which the leader ignores until initLimit has passed.
     /// </summary>
     private static async Task<Socket> ConnectToLeaderAsync(int port, CancellationToken token)
     {
@@ -119,8 +119,8 @@ public sealed class HalfwayFollowerTests
     }
 
     /// <summary>
-    /// Drops the follower's acknowledgement of the history and all its later packets, so the leader never starts serving. No reassembly is
-    /// needed, because a follower sends each of these first packets in one socket write.
+    /// Drops the follower's acknowledgement of the leader's history and all its later packets, so the leader never starts serving. The
+    /// packets need not be reassembled from the TCP stream, because a follower sends each of its first packets in one socket write.
     /// </summary>
     private static Memory<byte> WithholdAck(FrameDirection direction, Memory<byte> bytes, TaskCompletionSource withheld)
     {

@@ -74,7 +74,8 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
             await ReconfigurationTests.WriteAsync(client, "/by-three");
             await Task.WhenAll(members.StartAsync(4), members.StartAsync(5));
 
-            // Wait for all three members to have the first write. It needed only two, and the third can take up to initLimit to join.
+            // Wait until all three members have the first write. Two were enough to commit it, and the third can take up to initLimit to
+            // join.
             await Task.WhenAll(all.Select(id => members.IsAsync(id, HealthStatus.Healthy)));
             QuorumConfiguration whole = await client.ReconfigureAsync(new Reconfiguration { Joining = [members[4], members[5]] }, Cancellation);
             Assert.Equal(all, whole.Members.Select(static member => member.Id));

@@ -29,7 +29,10 @@ internal sealed class MemberCredentials : IDisposable
 
     public string KeyStoreOf(MemberProcess member) => _directory.Combine($"{member.Id}.p12");
 
-    /// <summary>Writes a member's key store and <c>zoo.cfg</c> for rolling restart 1, 2 or 3. The third requires TLS and SASL.</summary>
+    /// <summary>
+    /// Writes a member's key store and <c>zoo.cfg</c> for stage 1, 2 or 3 of enabling TLS and SASL. Each stage is one rolling restart, and
+    /// stage 3 makes both mandatory.
+    /// </summary>
     public void Configure(MemberProcess member, int round, params string[] moreLines)
     {
         string keyStore = KeyStoreOf(member);

@@ -19,7 +19,7 @@ public sealed class MixedEnsembleTests
     [InlineData(MemberKind.Apache, MemberKind.Current, MemberKind.Current, MemberKind.Apache, 0)]
     [InlineData(MemberKind.Current, MemberKind.Current, MemberKind.Apache, MemberKind.Current, 1)]
     [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, 0)]
-    public async Task Acknowledged_writes_survive_kills_in_a_mixed_ensemble(
+    public async Task Acknowledged_writes_survive_killing_members_of_a_mixed_Apache_and_Coordination_ensemble(
         MemberKind first, MemberKind second, MemberKind third, MemberKind observer, int fault)
     {
         int rounds = TestScale.Of("COORDINATION_MIXED_ROUNDS", quick: 1, middle: 1, full: 30);

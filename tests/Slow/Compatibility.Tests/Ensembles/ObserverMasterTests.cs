@@ -67,7 +67,7 @@ public sealed class ObserverMasterTests
     [Theory]
     [InlineData(MemberKind.Apache)]
     [InlineData(MemberKind.Current)]
-    public async Task A_Coordination_follower_of_an_Apache_leader_serves_an_observer(MemberKind observing)
+    public async Task A_Coordination_follower_of_an_Apache_leader_can_act_as_an_observer_master(MemberKind observing)
     {
         ProcessEnsembleOptions options = new()
         {
@@ -96,8 +96,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// Moves a session between an observer and its observer master, whose clients the leader cannot tell apart. A late write on the old
-    /// connection must still be rejected, and later requests must get responses.
+    /// Moves a session between an observer and its observer master. The leader cannot tell which of the two a client is connected to. Even
+    /// so, a late write on the old connection must be rejected, and later requests must get responses.
     /// </summary>
     private static async Task MovesAsync(MemberProcess observer, MemberProcess master)
     {
@@ -165,7 +165,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// Session activity reaches the leader through the observer's and the follower's ping replies. A silent session expires.
+    /// Checks that an active session on the observer stays alive and that a silent one expires. The leader learns of the activity through
+    /// the ping replies of the observer and the follower.
     /// </summary>
     private static async Task KeepsSessionsAliveAsync(MemberProcess observer)
     {

@@ -52,7 +52,10 @@ public sealed class ObserverTests
         Assert.True(await EnsembleInspector.HaveOneTreeAsync(ensemble) > 0);
     }
 
-    /// <summary>Session activity reaches the leader through the observer's ping replies. A silent session expires on all members.</summary>
+    /// <summary>
+    /// Checks that an active session on the observer stays alive and that a silent one expires on all members. The leader learns of the
+    /// activity through the observer's ping replies.
+    /// </summary>
     private static async Task KeepsSessionsAliveAsync(MemberProcess observer, MemberProcess leader, RawClient atLeader)
     {
         const int Timeout = 6000;

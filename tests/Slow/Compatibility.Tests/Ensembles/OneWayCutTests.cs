@@ -8,7 +8,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class OneWayCutTests
 {
     [Fact]
-    public async Task A_leader_partitioned_in_either_direction_is_replaced()
+    public async Task A_one_way_partition_of_the_leader_in_either_direction_causes_a_leader_change()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
         await using ProcessEnsemble ensemble = await StartAsync(network, syncLimit: 5);
@@ -36,7 +36,7 @@ public sealed class OneWayCutTests
     }
 
     [Fact]
-    public async Task A_follower_partitioned_in_either_direction_does_not_depose_the_leader()
+    public async Task A_one_way_partition_of_a_follower_in_either_direction_does_not_cause_a_leader_change()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
 

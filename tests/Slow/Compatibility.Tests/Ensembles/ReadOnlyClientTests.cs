@@ -48,7 +48,7 @@ public sealed class ReadOnlyClientTests
             () => string.Join(' ', states));
     }
 
-    /// <summary>The client loses its session when the quorum is lost, and without a quorum no server can close that session.</summary>
+    /// <summary>The client must report its session as lost by itself, because without a quorum no server can close that session.</summary>
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
@@ -69,7 +69,7 @@ public sealed class ReadOnlyClientTests
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task Kazoo_reads_without_a_quorum_and_continues_once_the_quorum_is_restored(MemberKind kind)
+    public async Task Kazoo_can_read_without_a_quorum_and_keeps_working_once_the_quorum_returns(MemberKind kind)
     {
         Peers.Require(Peer.Kazoo);
         await using ProcessEnsemble ensemble = await WithoutQuorumAsync(kind);

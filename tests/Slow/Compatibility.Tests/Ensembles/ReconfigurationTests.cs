@@ -15,7 +15,7 @@ public sealed class ReconfigurationTests
     [InlineData("oooo")]
     [InlineData("aoao")]
     [InlineData("oaoa")]
-    public async Task Membership_changes_apply_while_clients_work_and_survive_a_restart(string kinds)
+    public async Task Membership_changes_made_while_clients_are_active_take_effect_and_survive_a_restart(string kinds)
     {
         await using ProcessEnsemble ensemble = await StartAsync(kinds);
         MemberProcess old = await ensemble.ServesAsync(Cancellation);
@@ -152,7 +152,7 @@ public sealed class ReconfigurationTests
             {
                 ["reconfigEnabled"] = "true",
 
-                // The default maximum of 20 ticks would be less than the session timeout that the clients request.
+                // By default, the server caps session timeouts at 20 ticks, which is less than these clients request.
                 ["maxSessionTimeout"] = "60000",
                 ["skipACL"] = "yes",
                 ["4lw.commands.whitelist"] = "srvr,rqld",

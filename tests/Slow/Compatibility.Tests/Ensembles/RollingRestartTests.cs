@@ -10,8 +10,8 @@ public sealed class RollingRestartTests
     private const string TransferMessage = "): transferring leadership to";
 
     /// <summary>
-    /// More than one attempt may be needed: on a busy machine, a successor can take more than a tick to catch up, and the leader then stops
-    /// without transferring leadership.
+    /// The number of attempts allowed for a leadership transfer. On a busy machine, the successor can take more than a tick to catch up,
+    /// and the leader then stops without transferring leadership.
     /// </summary>
     private static readonly int TransferAttempts = TestScale.Of(quick: 3, middle: 3, full: 1);
 

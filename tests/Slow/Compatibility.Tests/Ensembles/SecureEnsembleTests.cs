@@ -57,7 +57,8 @@ public sealed class SecureEnsembleTests : IDisposable
     [Fact]
     public async Task Mixed_ensemble_enables_TLS_and_SASL_in_three_rolling_restarts()
     {
-        // A two-member ensemble needs fewer restarts, and has a quorum only if members at adjacent stages of the rollout can connect.
+        // Two members need fewer restarts than three. Both are also needed for a quorum, so the test proves that an already reconfigured
+        // member can connect to one that is still a stage behind.
         MemberKind[] kinds = [MemberKind.Current, MemberKind.Apache, MemberKind.Current];
         await using ProcessEnsemble ensemble = Create(kinds[..TestScale.Of(quick: 2, middle: 3, full: 3)]);
         ensemble.StartAll();

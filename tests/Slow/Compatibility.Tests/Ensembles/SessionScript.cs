@@ -11,7 +11,6 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     private readonly List<RawClient> _clients = [];
     private readonly Dictionary<long, string> _names = [];
 
-    /// <summary>The transcript of responses.</summary>
     public List<string> Protocol { get; } = [];
 
     public void Dispose() => _clients.ForEach(static client => client.Dispose());
@@ -42,8 +41,8 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     }
 
     /// <summary>
-    /// Tries to resume a session that has just ended. When Apache applies a session close, it closes any connection with that session ID,
-    /// even a new one, so the handshake is retried in that case.
+    /// Tries to resume a session that has just ended. If Apache applies the session's close during the handshake, it also closes the new
+    /// connection. The handshake is then retried.
     /// </summary>
     public async Task ConnectAfterEndAsync(string what, MemberProcess member, RawClient ended)
     {

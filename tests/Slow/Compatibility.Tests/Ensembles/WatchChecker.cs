@@ -82,11 +82,11 @@ internal sealed class WatchChecker : IDisposable
             }
             catch (IOException)
             {
-                // The connection broke. If the read had set the watch, the server removed the watch when the connection closed.
+                // The connection broke. No watch remains: even if the read set one, the server removed it when the connection closed.
                 continue;
             }
 
-            // The watch's notification can only arrive after this response.
+            // It is safe to mark the watch as set only now, because its notification cannot arrive before this response.
             _isSet = true;
             int version = reply.As<GetDataResponse>().Stat.Version;
             if (version <= _version)

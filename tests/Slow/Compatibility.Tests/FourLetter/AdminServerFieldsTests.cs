@@ -14,7 +14,7 @@ public sealed partial class AdminServerFieldsTests
     private static readonly string[] Protected = ["connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask", "stat_reset"];
 
     [Fact]
-    public async Task Every_AdminServer_response_has_the_same_fields_types_and_layout_as_Apaches()
+    public async Task Every_AdminServer_response_has_the_same_field_names_value_types_and_layout_as_in_Apache()
     {
         int[] ports = LoopbackPort.Free(2);
         await using ApacheServer apache = await ApacheServer.StartAsync(Options(ports[0]), Cancellation);

@@ -53,7 +53,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     }
 
     [Fact]
-    public async Task Watch_listings_by_session_and_by_path_match_Apaches_ignoring_order()
+    public async Task The_lists_of_watches_by_session_and_by_path_are_the_same_as_in_Apache_except_for_order()
     {
         Assert.Equal(Blocks(await _apacheFixture.SendMaskedAsync("wchc")), Blocks(await _coordinationFixture.SendMaskedAsync("wchc")));
         Assert.Equal(Blocks(await _apacheFixture.SendMaskedAsync("wchp")), Blocks(await _coordinationFixture.SendMaskedAsync("wchp")));

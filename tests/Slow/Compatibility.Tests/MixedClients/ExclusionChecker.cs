@@ -30,7 +30,7 @@ internal sealed class ExclusionChecker(int leases) : IExclusionChecker
         }
     }
 
-    /// <summary>Returns how many operations were started in a section, and how many are known to have completed.</summary>
+    /// <summary>Returns how many operations were started in the named critical section, and how many are known to have completed.</summary>
     public (int Begun, int Done) WorkIn(string section)
     {
         lock (_gate)

@@ -20,7 +20,9 @@ public sealed class MixedClientTests
     /// <summary>How many times each contender must enter its critical section between two faults.</summary>
     private static readonly int Rounds = TestScale.Of(1, 1, 3);
 
-    /// <summary>Shorter than any session timeout here, so a paused holder keeps its lock.</summary>
+    /// <summary>
+    /// How long a process is paused. This is shorter than every session timeout in the test, so a paused holder keeps its lock.
+    /// </summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     private static readonly string[] Queues =
@@ -33,7 +35,7 @@ public sealed class MixedClientTests
     [InlineData(PeerServerKind.Embedded)]
     [InlineData(PeerServerKind.Program)]
     [InlineData(PeerServerKind.Apache)]
-    public async Task Recipes_stay_exclusive_make_progress_and_lose_no_update_while_clients_are_killed_and_paused(PeerServerKind kind)
+    public async Task Killing_and_pausing_clients_causes_no_mutual_exclusion_violation_starvation_or_lost_update_in_any_recipe(PeerServerKind kind)
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(kind);
@@ -51,7 +53,7 @@ public sealed class MixedClientTests
         await using var members = new ClientProcesses(server, checker, listener.Port, Leases);
         await AssertAllEnterAsync(checker);
 
-        // Run fewer rounds against the server process: compared with the embedded server, it only adds pausing the server.
+        // Run fewer rounds against the server process. The only fault that it adds to those of the embedded server is a server pause.
         int rounds = TestScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
         for (int round = 1; round <= rounds; round++)
         {

@@ -43,7 +43,7 @@ public sealed class DoubleBarrierKillTests
         await UntilInsideAsync(fixture.Client, 0);
     }
 
-    /// <summary>For the other participants, a black-holed client is indistinguishable from a killed process.</summary>
+    /// <summary>To the other participants, a client whose traffic is silently dropped looks the same as a killed process.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -77,8 +77,9 @@ public sealed class DoubleBarrierKillTests
         await using FaultProxy proxy = fixture.StartProxy();
         (RecipePeer other, RecipePeer still) = (fixture[0], await fixture.AddAsync(pausedPeer, proxy));
 
-        // This participant must count the barrier's children before the others arrive. If it counted three, it would create the "ready"
-        // znode after its pause. kazoo deletes that znode when it starts to leave, and would wait forever if the znode reappeared.
+        // The participant to be paused must count the barrier's children before the others arrive. If it counted all three, it would create
+        // the "ready" znode late, after its pause. By then kazoo has started to leave and deleted "ready", and kazoo would wait forever if
+        // that znode reappeared.
         Task counted = ListingAnsweredAsync(proxy);
         Task<string> stopped = still.SendCommandAsync($"meeting-enter {Path} 3");
         await counted.WaitAsync(Hang.Limit);

@@ -43,7 +43,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curators_atomic_long_and_shared_value_interoperate_with_Coordinations(bool apache)
+    public async Task The_atomic_long_and_shared_value_recipes_interoperate_with_Curator(bool apache)
     {
         await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
         IDistributedCounter counter = fixture.Client.CreateCounter("/long");
@@ -69,7 +69,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_barrier_blocks_clients_in_all_languages_and_any_of_them_can_open_it(bool apache)
+    public async Task A_barrier_blocks_Curator_kazoo_and_Coordination_clients_and_any_of_them_can_open_it(bool apache)
     {
         await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
         IDistributedBarrier gate = fixture.Client.CreateBarrier("/gate");

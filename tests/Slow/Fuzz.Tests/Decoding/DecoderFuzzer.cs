@@ -4,7 +4,8 @@ using Coordination.Fuzz.Tests.Wire;
 namespace Coordination.Fuzz.Tests.Decoding;
 
 /// <summary>
-/// Statistics of a fuzzer run. <paramref name="Accepted"/> counts valid frames, and <paramref name="Canonical"/> canonical ones.
+/// Statistics of a fuzzer run. <paramref name="Accepted"/> counts valid frames, and <paramref name="Canonical"/> counts the frames that
+/// must re-encode to exactly the same bytes.
 /// </summary>
 internal sealed record DecoderStatistics(long Frames, long Accepted, long Canonical, long Bytes, TimeSpan Time);
 

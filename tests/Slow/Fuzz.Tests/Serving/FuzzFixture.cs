@@ -7,8 +7,8 @@ using Coordination.Server.Watches;
 namespace Coordination.Fuzz.Tests.Serving;
 
 /// <summary>
-/// An in-memory replica with its connections, a shadow state built only from the log, and a disk that acknowledges writes on demand. Every
-/// input is an action, so the same actions always produce the same state.
+/// An in-memory server with its connections, a second copy of its state that is rebuilt from the log alone, and a disk that acknowledges
+/// writes on demand. All input arrives as <c>FuzzAction</c> values, so the same actions always produce the same state.
 /// </summary>
 internal sealed class FuzzFixture
 {

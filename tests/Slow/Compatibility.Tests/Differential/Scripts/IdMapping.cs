@@ -33,7 +33,7 @@ internal sealed class IdMapping
         return true;
     }
 
-    /// <summary>Records that a request that both servers rejected consumed a zxid on only one of them.</summary>
+    /// <summary>Records that only one of the two servers used up a zxid for a request that both rejected.</summary>
     public void AddSurplus(long apache, long coordination)
     {
         if (apache <= 0 || coordination <= 0 || LastCommonApacheZxid(apache) == LastCommonCoordinationZxid(coordination))

@@ -9,7 +9,10 @@ internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> S
 
     public int Operations => Steps.Sum(static step => step is Pipeline pipeline ? pipeline.Requests.Count : 1);
 
-    /// <summary>Returns smaller scripts for shrinking: first with steps removed, then with requests removed from a step.</summary>
+    /// <summary>
+    /// Returns smaller variants of this script, used to minimize a failing script: first variants with steps removed, then variants with
+    /// requests removed from a step.
+    /// </summary>
     public IEnumerable<Script> Smaller()
     {
         foreach (IReadOnlyList<ScriptStep> fewer in Without(Steps))
@@ -45,8 +48,8 @@ internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> S
 }
 
 /// <summary>
-/// The server features that a script uses. Each set is tested separately, because some combinations make the state of Apache and
-/// Coordination diverge, not just their responses.
+/// The set of server features that a script uses. Each set is tested separately, because combining some features would leave Apache and
+/// Coordination in different states, not just produce different responses.
 /// </summary>
 internal enum ScriptKind
 {
@@ -86,7 +89,7 @@ internal enum HandshakeKind
     /// <summary>Resumes the session while its old connection is still open.</summary>
     Takeover,
 
-    /// <summary>Like <see cref="Return"/>, from an old client that omits the read-only field.</summary>
+    /// <summary>Like <see cref="Return"/>, but as an old client whose handshake omits the read-only field.</summary>
     ReturnOfOldClient,
 
     /// <summary>Tries to resume the session with a wrong password.</summary>

@@ -55,7 +55,8 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
     }
 
     /// <summary>
-    /// Whether this is the "auth cut short" difference: Apache just closes the connection, and Coordination sends an error first.
+    /// Whether this is the accepted difference for a truncated auth request: Apache just closes the connection, whereas Coordination sends
+    /// an error first.
     /// </summary>
     public static bool IsAuthCutShort(Observation? apache, Observation? coordination) =>
         apache is { Kind: ObservationKind.End }
@@ -63,8 +64,9 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
         && ResponseFields.ErrorOf(coordination) == ErrorCode.AuthFailed;
 
     /// <summary>
-    /// Whether Apache failed to close a session's old connection. When Apache closes a connection, it unregisters the session's current
-    /// connection, even if that is already a newer one. This happens only if Apache is slow to notice the previous close.
+    /// Whether Apache left a session's old connection open after the session moved to a new one. When Apache cleans up a closed connection,
+    /// it unregisters whichever connection the session has at that moment. If Apache notices the close late, it unregisters the session's
+    /// next connection by mistake, and later fails to close that one.
     /// </summary>
     public static bool IsForgottenConnection(ScriptStep step, List<Observation> apache, List<Observation> coordination) =>
         step switch

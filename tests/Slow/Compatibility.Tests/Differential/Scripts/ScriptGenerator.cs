@@ -36,8 +36,8 @@ internal static class ScriptGenerator
     }
 
     /// <summary>
-    /// Ends a pipeline at a setACL. Apache checks later requests against the old ACL until the new one is applied, so their results depend
-    /// on timing.
+    /// Ends a batch of pipelined requests at a setACL. Until the new ACL is applied, Apache checks requests against the old one, so the
+    /// results of later requests in the batch would depend on timing.
     /// </summary>
     private static ScriptRequest[] UpToSetAcl(ScriptRequest[] requests)
     {

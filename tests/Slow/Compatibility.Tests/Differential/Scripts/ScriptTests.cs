@@ -42,7 +42,7 @@ public sealed class ScriptTests
         }
     }
 
-    /// <summary>Limits the time spent on shrinking after the first failure.</summary>
+    /// <summary>Limits the time spent on minimizing failing scripts after the first failure.</summary>
     private static Action<Script> Once(Action<Script> run)
     {
         long failedAt = 0;
