@@ -33,14 +33,16 @@ internal static class Program
     }
 
     /// <summary>
-    /// Not inlined, so that this call does not load the provider's assembly in a silo that is set up by configuration alone.
+    /// Enables Coordination clustering in code. This is a separate, non-inlined method, so that a silo that is set up by configuration
+    /// alone does not load the provider's assembly through this call.
     /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void UseClustering(ISiloBuilder silo) => silo.UseCoordinationClustering();
 
     /// <summary>
-    /// Orleans does not vote a silo dead if an open connection to it delivered a message within MaxProbeTimeout * NumMissedProbesLimit (two
-    /// minutes here), so a slow silo is not evicted. A killed silo's connections close, and two short probes detect the failure.
+    /// Configures Orleans to declare a killed silo dead quickly, but not a slow one. Orleans does not vote a silo dead if an open
+    /// connection to it delivered a message within MaxProbeTimeout * NumMissedProbesLimit (two minutes here). A killed silo's connections
+    /// close, so two short probes detect its failure.
     /// </summary>
     private static void DetectOnlyClosedConnections(ClusterMembershipOptions options)
     {

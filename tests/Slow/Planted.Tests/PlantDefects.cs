@@ -11,10 +11,8 @@ using Microsoft.Build.Utilities;
 /// </summary>
 public class PlantDefects : Task
 {
-    /// <summary>The folder that contains the defect patches.</summary>
     public string Defects { get; set; }
 
-    /// <summary>The folder with the server's source.</summary>
     public string Server { get; set; }
 
     /// <summary>The folder for the modified copy.</summary>

@@ -13,7 +13,7 @@ namespace Coordination.Planted.Tests;
 [Trait("Category", "Gate")]
 public sealed class PlantedTests
 {
-    /// <summary>The scenarios for defects that random runs rarely trigger.</summary>
+    /// <summary>Maps each defect that random simulations rarely trigger to a scenario designed to trigger it.</summary>
     private static readonly Dictionary<int, Scenario> Directed = new()
     {
         [8] = EpochScenarios.HungFollowerAndObservers,
@@ -64,7 +64,7 @@ public sealed class PlantedTests
     }
 
     [Fact]
-    public void Every_defect_patch_applies_to_the_server_source() => Assert.Empty(Missing.Defects);
+    public void The_patch_for_every_planted_defect_still_matches_the_server_source() => Assert.Empty(Missing.Defects);
 
     [Fact]
     public void A_simulation_without_a_planted_defect_violates_no_invariant() => Assert.Null(new SimulationRun(1).Run().Failure);
@@ -82,7 +82,7 @@ public sealed class PlantedTests
     }
 
     [Fact]
-    public void The_shrinker_minimizes_a_failing_simulation_run()
+    public void A_failing_simulation_run_is_shrunk_to_a_smaller_run_that_still_fails()
     {
         ulong seed = (ulong)Find(2, "", 300).Runs;
         Server.Planted.Active = 2;

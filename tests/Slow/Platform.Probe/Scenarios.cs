@@ -51,9 +51,8 @@ internal static class Scenarios
     }
 
     /// <summary>
-    /// Connects with dead servers in the connection string. With this long session timeout, waiting for one dead server can use up the
-    /// whole connect timeout, so the client must detect refused connections. Connects several times, because the client shuffles the
-    /// servers.
+    /// Checks that the client skips a dead server as soon as the connection is refused. The session timeout is so long that waiting for one
+    /// dead server could use up the whole connect timeout. Connects several times, because the client shuffles the servers.
     /// </summary>
     public static async Task ConnectPastDeadServersAsync()
     {

@@ -9,6 +9,6 @@ public sealed class ConnectionTests(Launcher launcher)
         Assert.Equal("connected", await launcher.RunAsync(target, 0, "dead-servers"));
 
     [Fact]
-    public async Task An_EmbeddedLink_that_refuses_connections_frees_its_port_and_can_be_restored() =>
+    public async Task An_EmbeddedLink_releases_its_port_while_refusing_connections_and_can_accept_them_again() =>
         Assert.Equal("znodes 2\ndirectory exists: False", await launcher.RunAsync(Target.Wine, 0, "link"));
 }

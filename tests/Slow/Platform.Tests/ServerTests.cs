@@ -78,7 +78,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
     }
 
     [Fact]
-    public async Task A_named_pipe_in_the_data_directory_is_rejected_even_if_statx_is_unavailable()
+    public async Task A_named_pipe_in_the_data_directory_is_rejected_even_if_the_C_library_has_no_statx_function()
     {
         Directory.CreateDirectory(_directory.Combine("version-2"));
         await ProcessRunner.CheckAsync("mkfifo", [_directory.Combine("version-2/snapshot.1")]);

@@ -9,8 +9,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Tests the client's local session deadline when the lock holder's connection is healthy but its server (a follower or a deposed leader)
-/// is partitioned from the quorum. That server keeps responding while the quorum expires the session.
+/// Tests that a client gives up its lock in time when its connection is healthy but its server (a follower or a deposed leader) is
+/// partitioned from the quorum. That server keeps responding while the quorum expires the session.
 /// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
@@ -34,7 +34,7 @@ public sealed class CutOffServerTests
     [InlineData(MemberKind.Current, true)]
     [InlineData(MemberKind.Apache, false)]
     [InlineData(MemberKind.Apache, true)]
-    public async Task The_lost_token_fires_before_another_client_acquires_the_lock(MemberKind kind, bool leads)
+    public async Task A_holder_is_told_it_lost_the_lock_before_another_client_acquires_it(MemberKind kind, bool leads)
     {
         if (kind == MemberKind.Apache)
             Peers.Require(Peer.Apache);
@@ -51,8 +51,8 @@ public sealed class CutOffServerTests
                     ["initLimit"] = $"{SyncLimit}",
                     ["syncLimit"] = $"{SyncLimit}",
 
-                    // With heartbeats between members, the partitioned server would stop serving within two seconds. The client must not
-                    // rely on that.
+                    // Disable heartbeats between members, which would make the partitioned server stop serving within two seconds. The
+                    // client must be safe without them.
                     ["coordination.heartbeatTimeout"] = "0",
                 },
             },
@@ -64,7 +64,7 @@ public sealed class CutOffServerTests
         await using Trial trial = await PrepareTrialAsync(competitor, home.ConnectionString);
         await network.SeparateAsync(home.Id);
 
-        // Otherwise the followers would notice the partition no sooner than the leader does.
+        // Close the followers' connections to the partitioned leader, so that they notice the partition before the leader does.
         if (leads)
             await network.CloseConnectionsToAsync(home.Id);
 
@@ -73,7 +73,7 @@ public sealed class CutOffServerTests
         await trial.Naive.WaitForResponseAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         bool naiveBelieved = trial.Naive.SafeFor > TimeSpan.Zero;
 
-        // A lost token that has not fired yet is already a violation. The test waits only so that it can report the delay.
+        // Any holder that has not been told of its lost lock by now fails the test. Wait only to report how late it is told.
         await Task.WhenAll(trial.Holders.Select(static one => one.FiresAsync()));
         (Held[] held, TimeSpan cutOff) = (trial.Holders, trial.CheckedAt);
         TimeSpan?[] margins = [.. held.Zip(acquired, static (one, at) => at - one.Fired)];
@@ -85,7 +85,8 @@ public sealed class CutOffServerTests
         Assert.All(margins, lead => Assert.True(lead >= TimeSpan.Zero, $"a lost token fired {-lead} after a waiter acquired\n{ensemble}"));
         Assert.All(held, one => Assert.True(one.Fired >= cutOff, "a lost token fired before the partition"));
 
-        // The trial is conclusive only if the naive holder, which counts its deadline from the last response, still trusted its lock.
+        // The trial proves something only if the partitioned server kept responding long enough to fool the deliberately faulty holder,
+        // which trusts its lock for one session timeout after each response.
         Assert.True(naiveBelieved, $"the partitioned server stopped responding\n{ensemble}");
     }
 
@@ -175,7 +176,7 @@ public sealed class CutOffServerTests
         private readonly TaskCompletionSource _hasFired = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private long _fired;
 
-        /// <summary>When the lost token fired, or null if it has not.</summary>
+        /// <summary>When the holder was told that it lost the lock, or null if it has not been told.</summary>
         public TimeSpan? Fired => Interlocked.Read(ref _fired) is > 0 and var ticks ? new TimeSpan(ticks) : null;
 
         public void Fire()
@@ -184,7 +185,7 @@ public sealed class CutOffServerTests
             _hasFired.TrySetResult();
         }
 
-        /// <summary>Waits up to 10 s for the lost token to fire.</summary>
+        /// <summary>Waits up to 10 s for the holder to be told that it lost the lock.</summary>
         public async Task FiresAsync() =>
             await _hasFired.Task.WaitAsync(TimeSpan.FromSeconds(10), Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -10,7 +10,7 @@ public sealed class DescriptorTests
     private const int Spare = 3;
 
     [Fact]
-    public async Task A_server_out_of_file_descriptors_pauses_accepting_and_serves_existing_clients()
+    public async Task A_server_that_runs_out_of_file_descriptors_stops_accepting_connections_but_serves_existing_clients()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 2000, Cancellation);
         var endpoint = new IPEndPoint(IPAddress.Loopback, server.Port);

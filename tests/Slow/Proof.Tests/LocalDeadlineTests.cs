@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Tests that a holder's lost token fires before another client acquires the lock, however the holder's connection fails. Both events are
-/// timed by one clock in one process: in the token's callback, and when the other client's acquire call returns.
+/// Tests that a holder is told it lost the lock before another client acquires it, however the holder's connection fails. One clock in one
+/// process times both events: the holder's cancellation callback, and the return of the other client's acquire call.
 /// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
@@ -17,24 +17,25 @@ public sealed class LocalDeadlineTests
     private const int TickTime = 200;
 
     /// <summary>
-    /// The maximum number of attempts per trial. A trial is repeated if the lost token fires before the network fault begins.
+    /// The maximum number of attempts per trial. A trial is repeated if the holder loses its lock before the network fault begins.
     /// </summary>
     private const int MaxTrials = 4;
 
     /// <summary>
-    /// Session timeouts. The client's safety margin is max(1 s, timeout / 4), so less than 2 s would leave too little usable time.
+    /// The session timeouts to test. The client gives up its locks max(1 s, timeout / 4) before the timeout, so a timeout under 2 s would
+    /// leave too little time to hold a lock.
     /// </summary>
     private static readonly TimeSpan[] Timeouts = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(3)];
 
     [Fact]
-    public async Task The_lost_token_fires_before_another_client_acquires_the_lock()
+    public async Task A_holder_is_told_it_lost_the_lock_before_another_client_acquires_it()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await ProveAsync("our server", server.ConnectionString);
     }
 
     [Fact]
-    public async Task The_lost_token_fires_before_another_client_acquires_the_lock_on_Apaches_server()
+    public async Task With_an_Apache_server_a_holder_is_told_it_lost_the_lock_before_another_client_acquires_it()
     {
         await using ApacheServer server = await ApacheServer.StartAsync(new ServerProcessOptions { TickTime = TickTime }, Cancellation);
         await ProveAsync("Apache 3.8.0", server.ConnectionString);
@@ -44,7 +45,7 @@ public sealed class LocalDeadlineTests
     /// Shows that the test can fail: a deadline counted from the last response expires after the other client acquires the lock.
     /// </summary>
     [Fact]
-    public async Task The_checker_detects_a_holder_that_counts_its_session_timeout_from_the_last_response()
+    public async Task The_test_detects_a_faulty_lock_holder_that_counts_its_session_timeout_from_the_last_response()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);
@@ -74,7 +75,7 @@ public sealed class LocalDeadlineTests
             {
                 var plan = DeadlinePlan.Draw(new Random(seed + number), Timeouts);
 
-                // A half-second stall can legitimately fire the lost token before the network fault. Such a trial is inconclusive and is
+                // A half-second stall can make the holder give up its lock before the network fault. Such a trial proves nothing and is
                 // repeated.
                 for (int trial = 1; trial <= MaxTrials; trial++)
                 {

@@ -19,7 +19,7 @@ internal sealed class MemoryGauge : IAsyncDisposable
 
     public static double MiB(long bytes) => bytes / 1048576.0;
 
-    /// <summary>Returns the peak since the last call.</summary>
+    /// <summary>Returns the server's peak memory usage since the last call.</summary>
     public long TakePeak() => Interlocked.Exchange(ref _peak, 0);
 
     public async ValueTask DisposeAsync()

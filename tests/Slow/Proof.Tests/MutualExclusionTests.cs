@@ -72,13 +72,13 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Shows that the test can fail. The server is down until the holder's lost token fires. A correct holder stops, and one that ignores
-    /// the token overlaps with the next holder.
+    /// Shows that the test can fail. The server stays down until the holder's <c>HandleLostToken</c> is canceled. A correct holder then
+    /// stops, and one that ignores the token overlaps with the next holder.
     /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_outage_breaks_mutual_exclusion_only_if_the_holder_ignores_its_lost_token(bool ignoresToken)
+    public async Task An_outage_breaks_mutual_exclusion_only_if_the_holder_ignores_HandleLostToken(bool ignoresToken)
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         FleetOptions options = Options(server) with

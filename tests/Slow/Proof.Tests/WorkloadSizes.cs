@@ -42,7 +42,7 @@ internal static class WorkloadSizes
     /// <summary>The number of sessions that watch one znode, or that all reconnect at once.</summary>
     public static int StormSessions => TestScale.Of(quick: 500, middle: 2_000, full: 15_000);
 
-    /// <summary>The number of changes to the znode that all storm sessions watch.</summary>
+    /// <summary>The number of changes to the znode that all sessions watch in the mass notification test.</summary>
     public static int Storms => TestScale.Of(quick: 3, middle: 5, full: 10);
 
     /// <summary>The number of connections for each kind of garbage: random bytes, invalid lengths and truncated frames.</summary>

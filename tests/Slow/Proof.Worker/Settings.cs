@@ -2,7 +2,6 @@ using System.Globalization;
 
 namespace Coordination.Proof.Worker;
 
-/// <summary>The worker's <c>name=value</c> command-line settings.</summary>
 internal sealed class Settings
 {
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);

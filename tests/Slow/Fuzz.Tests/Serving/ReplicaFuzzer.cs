@@ -14,7 +14,7 @@ internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzFixture> createFixtu
 
     public long Frames { get; private set; }
 
-    /// <summary>The number of packets that the replicas counted as received.</summary>
+    /// <summary>The number of packets that the servers under test received, according to their own counters.</summary>
     public long Received { get; private set; }
 
     /// <summary>The number of transactions that the frames caused.</summary>

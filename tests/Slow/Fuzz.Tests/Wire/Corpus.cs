@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>A recorded message, split into tokens.</summary>
+/// <summary>A recorded message that the fuzzer mutates, split into tokens (its encoded fields).</summary>
 /// <param name="Name">For example <c>create request</c>.</param>
 /// <param name="Type">The operation, or null for a handshake.</param>
 /// <param name="Bytes">The record without the header.</param>

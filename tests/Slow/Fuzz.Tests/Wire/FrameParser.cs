@@ -155,7 +155,7 @@ internal sealed class FrameParser(int maxLength)
             if (Schema.OfMultiOperation(type) is not { } fields || !Fields(fields) || (reads ?? isRead) != isRead)
                 return false;
 
-            // The codec drops the watch flag of a read in a multi, so a set flag makes the record non-canonical.
+            // The codec drops the watch flag of a read in a multi, so a record with that flag set would not re-encode to the same bytes.
             _isLoose |= isRead && _bytes[_position - 1] != 0;
             reads = isRead;
         }

@@ -14,10 +14,8 @@ internal sealed class Mutator(Corpus corpus, Random random)
 
     private readonly List<Piece> _pieces = [];
 
-    /// <summary>The buffer that contains the last generated record.</summary>
     public byte[] Bytes { get; } = new byte[Capacity];
 
-    /// <summary>The length of the last generated record.</summary>
     public int Length { get; private set; }
 
     /// <summary>

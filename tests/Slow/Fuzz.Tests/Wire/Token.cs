@@ -21,7 +21,7 @@ internal enum TokenKind
     Raw,
 }
 
-/// <summary>One token of a frame, including its length prefix.</summary>
+/// <summary>The position of one encoded field within a frame, including the field's length prefix.</summary>
 internal readonly record struct Token(TokenKind Kind, int Start, int Length);
 
 /// <summary>The result of validating bytes against the schema.</summary>
@@ -30,7 +30,7 @@ internal enum Verdict
     /// <summary>Not a valid record. The codec must reject it.</summary>
     Malformed,
 
-    /// <summary>A valid record in a non-canonical encoding.</summary>
+    /// <summary>A valid record that the codec would encode with different bytes.</summary>
     Loose,
 
     /// <summary>A canonical record, which must re-encode to the same bytes.</summary>

@@ -14,7 +14,7 @@ namespace Coordination.Proof.Tests.Deadline;
 internal sealed record DeadlinePlan(
     TimeSpan SessionTimeout, TimeSpan Phase, FrameDirection? Direction, TimeSpan DelayToServer, TimeSpan DelayToClient, bool IsTerm)
 {
-    /// <summary>Chooses a random plan. The start times span over one session timeout, so they cover the whole heartbeat cycle.</summary>
+    /// <summary>Chooses a random plan. The fault starts anywhere within one session timeout, to cover the whole heartbeat cycle.</summary>
     public static DeadlinePlan Draw(Random random, IReadOnlyList<TimeSpan> timeouts)
     {
         TimeSpan timeout = timeouts[random.Next(timeouts.Count)];
@@ -41,10 +41,10 @@ internal sealed record DeadlinePlan(
 /// <param name="Acquired">When the other client acquired the lock.</param>
 internal sealed record DeadlineOutcome(DeadlinePlan Plan, TimeSpan BlackHoled, TimeSpan? Fired, TimeSpan Acquired)
 {
-    /// <summary>The time from the lost token firing to the other client acquiring the lock. A negative value is a violation.</summary>
+    /// <summary>How long before the other client acquired the lock the holder was told it had lost it. Negative means too late.</summary>
     public TimeSpan Lead => Fired is { } fired ? Acquired - fired : TimeSpan.MinValue;
 
-    /// <summary>Whether the lost token fired before the black hole began. That is safe, but makes the trial inconclusive.</summary>
+    /// <summary>Whether the holder gave up its lock before its traffic was dropped. That is safe, but the trial proves nothing.</summary>
     public bool IsPremature => Fired < BlackHoled;
 
     public override string ToString() =>
@@ -73,7 +73,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
     }
 
     /// <summary>
-    /// Runs the trial with a <see cref="NaiveHolder"/>. The black hole begins just after that holder receives a response.
+    /// Runs the trial with a <see cref="NaiveHolder"/>. The proxy starts dropping traffic just after that holder receives a response.
     /// </summary>
     public async Task<DeadlineOutcome> RunNaiveAsync(CancellationToken cancellationToken)
     {
@@ -113,7 +113,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
             throw new TimeoutException($"The waiter did not acquire within {Hang.Limit}; token fired: {fired.Task.IsCompleted}; {plan}", e);
         }
 
-        // A lost token that has not fired yet is already a violation. The test waits only so that it can report the delay.
+        // If the holder has not been told of its lost lock by now, the trial has failed. Wait only to report how late it is told.
         await ((Task)fired.Task).WaitAsync(plan.SessionTimeout * 2, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         TimeSpan? firedAt = fired.Task.IsCompletedSuccessfully ? await fired.Task : null;
         proxy.Heal();
@@ -129,7 +129,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         return BootClock.Now;
     }
 
-    /// <summary>Waits until the waiter is queued after the holder, which must happen before the black hole begins.</summary>
+    /// <summary>Waits until the waiter is queued after the holder, which must happen before the proxy starts dropping traffic.</summary>
     private Task AwaitQueueAsync(CoordinationClient competitor, CancellationToken cancellationToken) =>
         competitor.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 }

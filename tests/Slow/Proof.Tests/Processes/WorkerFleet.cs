@@ -20,7 +20,7 @@ internal sealed record FleetOptions
     /// <summary>The port of the guarded resource, or null if the holders only wait in their critical sections.</summary>
     public int? Resource { get; init; }
 
-    /// <summary>A planted defect: holders ignore the lost token.</summary>
+    /// <summary>Whether holders keep working after they are told that they lost the lock. This is a deliberate defect.</summary>
     public bool IgnoresToken { get; init; }
 
     public int Workers { get; init; } = WorkloadSizes.Workers;

@@ -21,13 +21,13 @@ internal sealed class FencingHistory(IReadOnlyList<WorkerEvent> events, IReadOnl
 
     public IReadOnlyList<WorkerEvent> Refused { get; } = [.. events.Where(report => report.Kind == WorkerEventKind.Refused)];
 
-    /// <summary>Each holder's first check of its lock handle after a pause longer than the session timeout.</summary>
+    /// <summary>The first check that each holder made of its lock ownership after a pause longer than the session timeout.</summary>
     public IReadOnlyList<WorkerEvent> ChecksAfterLongPauses { get; } =
     [
         .. pauses.Where(pause => pause.Length > sessionTimeout).SelectMany(pause => FirstChecksAfter(events, pause)),
     ];
 
-    /// <summary>Each holder's first check of its lock handle after a pause no longer than the session timeout.</summary>
+    /// <summary>The first check that each holder made of its lock ownership after a pause no longer than the session timeout.</summary>
     public IReadOnlyList<WorkerEvent> ChecksAfterShortPauses { get; } =
     [
         .. pauses.Where(pause => pause.Length <= sessionTimeout).SelectMany(pause => FirstChecksAfter(events, pause)),
@@ -72,8 +72,8 @@ internal sealed class FencingHistory(IReadOnlyList<WorkerEvent> events, IReadOnl
                 yield return $"{report.Section} was confirmed after a pause longer than its session timeout";
         }
 
-        // A guarded transaction must not commit if the holder knew that its lock was lost, or if the resource had already rejected the
-        // holder.
+        // A transaction that is conditional on holding the lock must not commit if the holder knew that its lock was lost, or if the
+        // resource had already rejected the holder.
         ILookup<string, WorkerEvent> rejections = Refused.ToLookup(report => report.Section, StringComparer.Ordinal);
         foreach (WorkerEvent report in events.Where(report => report.Kind == WorkerEventKind.Look && report.Look!.GuardedWriteDone))
         {

@@ -11,9 +11,9 @@ internal sealed record GuardedSection(
     string Name, int Process, int Contender, long FencingToken, TimeSpan Begin, TimeSpan End, bool Lost);
 
 /// <summary>
-/// Checks mutual exclusion: sections must not overlap, and their fencing tokens must increase in the order in which they begin. A section
-/// begins when its holder has acquired the lock. It ends after the holder's last step, or when the holder's process dies. The lost token
-/// does not end a section, so a holder that ignores the token is detected.
+/// Checks mutual exclusion: critical sections must not overlap, and their fencing tokens must increase in the order in which they begin. A
+/// section begins when its holder has acquired the lock. It ends after the holder's last step, or when the holder's process dies. Telling
+/// the holder that it lost the lock does not end the section, so a holder that keeps working is detected.
 /// </summary>
 internal static class SectionHistory
 {

@@ -2,7 +2,6 @@ using Coordination.Proof.Worker.Recording;
 
 namespace Coordination.Proof.Tests.Recording;
 
-/// <summary>Tests the mutual exclusion checker with histories whose result is known.</summary>
 public sealed class SectionHistoryTests
 {
     private static readonly TimeSpan End = TimeSpan.FromSeconds(100);

@@ -1,7 +1,7 @@
 namespace Coordination.Proof.Worker.Contenders;
 
 /// <summary>
-/// Identifies a contender for one critical section. <paramref name="Number"/> distinguishes a process's contenders for that section.
+/// Identifies a contender for one critical section. <paramref name="Number"/> tells apart contenders in the same process.
 /// </summary>
 internal sealed record ContenderId(string Process, string Section, int Number);
 

@@ -163,8 +163,8 @@ internal sealed class RecipeWorkload : IAsyncDisposable
     }
 
     /// <summary>
-    /// Returns a function that reports whether the holder still trusts its lock. It checks both the lost token and the session deadline,
-    /// because the token can fire late in a CPU-starved process.
+    /// Returns a function that reports whether the holder still trusts its lock. It checks the session deadline as well as the cancellation
+    /// token that signals a lost lock, because that token can fire late in a CPU-starved process.
     /// </summary>
     private Func<bool> BeliefIn(CancellationToken lost)
     {

@@ -13,10 +13,14 @@ namespace Coordination.Proof.Worker.Holders;
 internal sealed class FencedSection(
     ICoordinationClient client, EventReporter reporter, ResourceConnection resource, SessionMarkers markers, Random random) : ISection
 {
-    /// <summary>A section's length is counted in steps instead of time, so that a paused holder continues where it stopped.</summary>
+    /// <summary>
+    /// The maximum number of steps in a critical section. Counting steps instead of time lets a paused holder continue where it stopped.
+    /// </summary>
     private const int MaxSteps = 80;
 
-    /// <summary>A longer step counts as delayed. Normal steps take far less time, and injected pauses far more.</summary>
+    /// <summary>
+    /// A step that takes longer than this counts as delayed. Normal steps take far less time, and injected pauses far more.
+    /// </summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
     public async Task RunAsync(IDistributedLockHandle hold, WorkerEvent enter)

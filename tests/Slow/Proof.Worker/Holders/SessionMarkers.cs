@@ -28,7 +28,8 @@ internal sealed class SessionMarkers(ICoordinationClient client, ZnodePath paren
             Znode mark = await client.CreateAsync(path, options: new CreateOptions { Kind = CreateKind.Ephemeral });
             if (mark.Stat.EphemeralOwner != session)
             {
-                // A new session has created the lost session's marker. Delete it, or the lost session would appear alive.
+                // The session changed during the create, so the new session owns a marker named after the lost one. Delete the marker, or
+                // the lost session would appear alive.
                 await client.DeleteAsync(path);
                 throw new SessionLostException("The session changed while its marker znode was being created.", path);
             }

@@ -4,8 +4,8 @@ using Coordination.Recipes;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// Stays in the critical section for a while, and checks the lost token every one to two milliseconds. A worker that ignores the token is a
-/// planted defect that the checker must report.
+/// Stays in the critical section for a while, and checks <c>HandleLostToken</c> every one to two milliseconds. It can be set to ignore the
+/// token, which is a deliberate defect that the mutual exclusion checker must report.
 /// </summary>
 internal sealed class TimedSection(EventReporter reporter, bool ignoresToken, TimeSpan linger, int lingersOneIn, Random random) : ISection
 {

@@ -11,7 +11,6 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
 {
     private const int SessionTimeout = 4000;
 
-    /// <summary>Returns up to 4 KiB of random bytes.</summary>
     public ReadOnlyMemory<byte> Random(int number)
     {
         var random = new Random(seed + number);

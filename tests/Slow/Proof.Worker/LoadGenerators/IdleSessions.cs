@@ -50,7 +50,7 @@ internal static class IdleSessions
 
         public bool IsAlive { get; private set; }
 
-        /// <summary>Each ping reply is a 4-byte length prefix and a 16-byte header.</summary>
+        /// <summary>The number of ping replies received. Each is a 4-byte length prefix and a 16-byte header.</summary>
         public long Replies => Interlocked.Read(ref _received) / 20;
 
         public async Task OpenAsync(IPEndPoint server, int timeout, CancellationToken cancellationToken)

@@ -9,20 +9,19 @@ internal static class Storms
     public const string ReadyLine = "ready";
 
     /// <summary>
-    /// Starts the line printed when all sessions have been notified. The last notification's time follows, in <see cref="BootClock"/>
-    /// ticks.
+    /// The prefix of the line printed when all sessions have been notified. The last notification's time follows, in
+    /// <see cref="BootClock"/> ticks.
     /// </summary>
     public const string DeliveredPrefix = "delivered ";
 
     /// <summary>
-    /// Starts the line printed when all sessions have reconnected. The rest of the line has the number of resumed sessions, the number of
-    /// lost sessions, and the time of the last reconnect in <see cref="BootClock"/> ticks.
+    /// The prefix of the line printed when all sessions have reconnected. The rest of the line has the number of resumed sessions, the
+    /// number of lost sessions, and the time of the last reconnect in <see cref="BootClock"/> ticks.
     /// </summary>
     public const string ReturnedPrefix = "returned ";
 
     private const int OpeningAtOnce = 64;
 
-    /// <summary>Makes all sessions watch one znode.</summary>
     public static async Task WatchAsync(Settings settings, CancellationToken stop)
     {
         StormSession[] sessions = await OpenAsync(settings, stop);

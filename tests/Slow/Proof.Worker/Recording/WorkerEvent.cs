@@ -13,7 +13,7 @@ internal enum WorkerEventKind
     /// <summary>A holder has finished its work and has not yet released the lock.</summary>
     Leave,
 
-    /// <summary>The handle's lost token fired.</summary>
+    /// <summary>A holder was told that it lost the lock: its <c>HandleLostToken</c> was canceled.</summary>
     Lost,
 
     /// <summary>A holder checked its lock handle after a delay, or found that the lock was lost.</summary>

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>One Apache server for all recipe tests.</summary>
 public sealed class ApacheFixture : IAsyncLifetime
 {
     private int _fixtures;

@@ -21,7 +21,7 @@ public sealed class BlockedPoolTests
     private const int Blockers = 256;
 
     [Fact]
-    public async Task Lost_tokens_fire_on_time_while_the_thread_pool_is_blocked()
+    public async Task Holders_are_told_in_time_that_they_lost_a_lock_even_if_the_thread_pool_is_blocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var proxy = FaultProxy.Start(server.ConnectionString);
@@ -141,7 +141,8 @@ public sealed class BlockedPoolTests
         {
             Task<SessionInfo> call = client.ConnectAsync().AsTask();
 
-            // A pending call may need the thread pool to complete, but a call on a connected client completes synchronously.
+            // Wait until the client is connected. The first call may need the blocked thread pool to complete, so poll with new calls,
+            // which complete synchronously once the client is connected.
             Assert.True(SpinWait.SpinUntil(() => client.ConnectAsync().AsTask().IsCompleted, Hang.Limit));
             clock.Advance(TimeSpan.FromSeconds(1));
             return call;

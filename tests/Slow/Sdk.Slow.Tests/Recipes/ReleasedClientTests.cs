@@ -30,7 +30,7 @@ public sealed class ReleasedClientTests
     }
 
     [Fact]
-    public async Task A_nested_lock_of_the_previous_client_version_neither_blocks_the_parent_lock_nor_hides_its_holder()
+    public async Task A_lock_is_unaffected_by_a_lock_that_the_previous_client_version_holds_on_a_child_path()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var released = new VersionedLocks(released: true, server.ConnectionString, ContenderNaming.Curator);

@@ -31,7 +31,7 @@ public sealed class CoreExplorationTests
     [InlineData(2, 1, 1, 10_000, int.MaxValue)]
     [InlineData(1, 1, 1, 1, 60_000)]
     [InlineData(1, 2, 0, 10_000, int.MaxValue)]
-    public void Every_explored_interleaving_across_a_leader_change_is_safe(int proposals, int crashes, int detours, int history, int all)
+    public void Replication_violates_no_invariant_in_any_explored_order_of_events_around_a_leader_change(int proposals, int crashes, int detours, int history, int all)
     {
         Exploration exploration = new(
             () => new ExploredCore(new ExplorationLimits(proposals, crashes, Elections: 1), options => options with { MaxHistoryBytes = history }), detours);

@@ -9,7 +9,9 @@ public sealed class ElectionExplorationTests
 {
     private static readonly int Depth = TestScale.Of(5, 5, 9);
 
-    /// <summary>In the last two cases, the third voter has a later epoch but lacks an entry that the others know to be committed.</summary>
+    /// <summary>
+    /// In the last two test cases, the third voter has a later epoch but lacks a log entry that the others know to be committed.
+    /// </summary>
     [Theory]
     [InlineData(0, 0, 0, 1)]
     [InlineData(2, 1, 0, 1)]

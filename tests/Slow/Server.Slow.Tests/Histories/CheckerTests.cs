@@ -71,7 +71,10 @@ public sealed class CheckerTests
         Assert.Equal(SearchVerdict.NotLinearizable, SearchChecker.Check([read]));
     }
 
-    /// <summary>The search checker accepts this history, because without zxids an unanswered write may take effect at any time.</summary>
+    /// <summary>
+    /// Only the zxid checker can detect this anomaly. The search checker ignores zxids, so it lets an unanswered write take effect at any
+    /// time.
+    /// </summary>
     [Fact]
     public void The_zxid_checker_detects_an_unanswered_write_applied_out_of_session_order()
     {
@@ -130,11 +133,13 @@ public sealed class CheckerTests
     private static bool IsSet(HistoryOperation operation) =>
         operation is { IsKnown: true, Error: ErrorCode.Ok, Steps: [{ Kind: StepKind.Set }] };
 
-    /// <summary>Finds a write to the read's register that was overwritten by an acknowledged write before the read started.</summary>
+    /// <summary>
+    /// Finds a write whose value would be stale for this read: an acknowledged write replaced it before the read started.
+    /// </summary>
     private static HistoryOperation? PastOf(List<HistoryOperation> operations, HistoryOperation read) => operations.Find(write =>
         IsSet(write) && write.Steps![0].Register == read.Register && SuccessorOf(operations, write) is { } next && next.Returned < read.Called);
 
-    /// <summary>Returns the next write to the same register, if it is an acknowledged setData outside a multi.</summary>
+    /// <summary>Returns the next write to the same znode, if it is an acknowledged setData outside a multi.</summary>
     private static HistoryOperation? SuccessorOf(List<HistoryOperation> operations, HistoryOperation write)
     {
         HistoryOperation? next = operations.Where(operation => operation is { IsWrite: true, Error: ErrorCode.Ok } && operation.Zxid > write.Zxid

@@ -19,7 +19,7 @@ internal readonly record struct Step(StepKind Kind, int Register, long Value, in
 /// <param name="Steps">The changes of a write; null for a read.</param>
 internal sealed record HistoryOperation(int Client, IReadOnlyList<Step>? Steps)
 {
-    /// <summary>The register that a read accesses.</summary>
+    /// <summary>The index of the znode that a read accesses.</summary>
     public int Register { get; init; }
 
     /// <summary>Whether the client sent a sync before this read.</summary>
@@ -35,7 +35,6 @@ internal sealed record HistoryOperation(int Client, IReadOnlyList<Step>? Steps)
     /// <summary>The time just after the reply arrived, or <see cref="long.MaxValue"/> if there was no reply (unknown outcome).</summary>
     public long Returned { get; init; } = long.MaxValue;
 
-    /// <summary>The zxid in the header of the reply.</summary>
     public long Zxid { get; init; }
 
     /// <summary>The largest zxid that the client had seen before this operation.</summary>

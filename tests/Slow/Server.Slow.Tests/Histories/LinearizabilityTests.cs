@@ -16,7 +16,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
     private static int FirstSeed => TestScale.Of("COORDINATION_FIRST_HISTORY", 1, 1, 1);
 
     [Fact]
-    public async Task Writes_and_synced_reads_are_linearizable_and_plain_reads_follow_session_order()
+    public async Task Writes_and_reads_preceded_by_sync_are_linearizable_and_other_reads_follow_session_order()
     {
         (int open, int done) = (0, 0);
         for (int seed = FirstSeed; seed < FirstSeed + Histories; seed++)

@@ -12,8 +12,8 @@ internal sealed class RecordedHistory
     private const int Clients = 8;
 
     /// <summary>
-    /// Limits the history to this multiple of the requested length, because a fast machine keeps adding operations during a fault and the
-    /// search checker has a size limit.
+    /// The maximum history length, as a multiple of the requested length. A fast machine keeps adding operations during a fault, and
+    /// <c>SearchChecker</c> can check only a limited number.
     /// </summary>
     private const int MaxTimes = 3;
 

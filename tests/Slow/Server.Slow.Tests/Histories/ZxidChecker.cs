@@ -82,7 +82,10 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
         Require(fits, read, $"the model has value {value} with version {version} at this zxid");
     }
 
-    /// <summary>Checks that zxid order matches real-time order for these pairs: write-write, write-synced read, and read-write.</summary>
+    /// <summary>
+    /// Checks that an operation that finished before another began is also ordered first by zxid. This applies to two writes, a write
+    /// followed by a read with sync, and a read followed by a write.
+    /// </summary>
     private void CheckRealTime(List<(long Zxid, HistoryOperation Write)> writes)
     {
         List<(long Time, bool IsCall, long Zxid, HistoryOperation Operation)> events = [];

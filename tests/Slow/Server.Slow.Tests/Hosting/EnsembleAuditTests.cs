@@ -9,7 +9,7 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class EnsembleAuditTests
 {
     [Fact]
-    public async Task A_write_is_audited_only_by_the_member_that_received_it_but_ephemeral_cleanup_by_every_member()
+    public async Task Only_the_receiving_member_audits_a_write_but_every_member_audits_the_cleanup_of_ephemeral_znodes()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using var log = new FakeLoggerProvider();

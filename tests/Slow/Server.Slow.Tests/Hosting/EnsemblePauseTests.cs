@@ -16,7 +16,10 @@ public sealed class EnsemblePauseTests(ITestOutputHelper output) : IDisposable
         _log.Dispose();
     }
 
-    /// <summary>The leader learns of session activity from ping replies, and sends no pings while it is paused.</summary>
+    /// <summary>
+    /// The leader learns of session activity from its followers' ping replies. It sends no pings while paused, so it must not conclude
+    /// afterwards that those sessions were idle.
+    /// </summary>
     [Fact]
     public async Task Sessions_on_a_follower_survive_a_pause_of_the_leader()
     {

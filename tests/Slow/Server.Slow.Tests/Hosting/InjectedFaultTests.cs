@@ -18,7 +18,8 @@ public sealed class InjectedFaultTests : IDisposable
         ("ftruncate", "EIO", 8), ("pwrite64", "EIO", 90), ("fsync", "ENOSPC", 12),
     ];
 
-    // With W^X enabled, the runtime maps its memory through a file, and the injected failure could hit that file's ftruncate.
+    // Disables the runtime's write-xor-execute protection. That feature maps memory through a file, and the injected failure could hit that
+    // file's ftruncate.
     private const string WithoutFilesOfTheRuntime = "DOTNET_EnableWriteXorExecute=0";
 
     private readonly TempDirectory _directory = new();
@@ -43,7 +44,9 @@ public sealed class InjectedFaultTests : IDisposable
         Assert.True(_acknowledged.Count > 0);
     }
 
-    /// <summary>The kernel reports a writeback error only once, so a later fsync would succeed.</summary>
+    /// <summary>
+    /// The kernel reports a writeback error only once, so the server must stop at once: a later fsync would falsely succeed.
+    /// </summary>
     [Fact]
     public async Task A_writeback_error_in_a_snapshot_stops_the_server()
     {
@@ -69,8 +72,8 @@ public sealed class InjectedFaultTests : IDisposable
             await server.ExitCodeAsync();
         }
 
-        // Count only the calls on the newest log file after its rename, which follows its first record. Startup also fsyncs the previous
-        // log.
+        // A log file is renamed after its first record. Count only the calls on the newest log file after that rename, because startup also
+        // fsyncs the previous log.
         string[] calls = [.. (await File.ReadAllLinesAsync(trace, TestContext.Current.CancellationToken))
             .Where(static line => line.Contains("/version-2/log.", StringComparison.Ordinal))];
         string written = LogOf(calls.Last(static line => line.Contains("pwrite64(", StringComparison.Ordinal)));

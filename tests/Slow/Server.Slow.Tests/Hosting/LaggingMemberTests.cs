@@ -21,7 +21,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData(64L << 20, "Diff from")]
     [InlineData(0, "Snapshot from")]
-    public async Task A_lagging_member_catches_up_from_the_log_only_if_the_gap_fits_MaxLogForLagging(long budget, string way)
+    public async Task A_lagging_member_catches_up_from_the_log_only_if_the_log_it_missed_is_within_MaxLogForLagging(long budget, string way)
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(

@@ -44,7 +44,9 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>The logs contain only overwritten values. To purge them, the server must take a snapshot although none is due.</summary>
+    /// <summary>
+    /// The logs contain only overwritten values. To purge the logs, the server must take a snapshot earlier than it normally would.
+    /// </summary>
     [Fact]
     public async Task A_server_whose_logs_fill_the_disk_accepts_writes_again_without_operator_action()
     {

@@ -99,7 +99,10 @@ public sealed class StopUnderLoadTests : IDisposable
         await again.AssertServesNewClientAsync();
     }
 
-    /// <summary>Each container deletion is a separate transaction, so on a slow disk there is always a deletion in flight.</summary>
+    /// <summary>
+    /// Each container deletion is a separate transaction, so on a slow disk one is always in flight. The server must stop without waiting
+    /// for all of them.
+    /// </summary>
     [Fact]
     public async Task Stopping_the_server_does_not_wait_until_all_empty_container_znodes_are_deleted()
     {

@@ -10,7 +10,9 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 /// <summary>Injects faults into ensembles of real processes, and waits until they accept writes again.</summary>
 internal static class EnsembleFaults
 {
-    /// <summary>Shorter than the failover tests' 60 s tick time, so a test fails if recovery has to wait for a tick.</summary>
+    /// <summary>
+    /// How long to wait for recovery. It is shorter than the failover tests' 60 s tick time, so recovery that waits for a tick fails.
+    /// </summary>
     public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(50);
 
     /// <summary>The port on which a member accepts its followers.</summary>

@@ -16,7 +16,7 @@ public sealed class NoFalseElectionTests
     private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(TestScale.Of("COORDINATION_LOAD_SECONDS", 2, 2, 600));
 
     [Fact]
-    public async Task Full_load_mass_expiry_a_snapshot_transfer_and_slow_fsyncs_cause_no_election()
+    public async Task No_election_is_caused_by_full_load_or_mass_session_expiry_or_a_snapshot_transfer_or_slow_fsyncs()
     {
         Peers.Require(Peer.Strace);
         await using ProcessEnsemble ensemble = await StartAsync();
@@ -56,7 +56,7 @@ public sealed class NoFalseElectionTests
     }
 
     [Fact]
-    public async Task A_blocked_event_loop_causes_no_election_but_a_paused_member_does()
+    public async Task A_blocked_event_loop_causes_no_election_but_pausing_the_whole_leader_does()
     {
         MemberLog log = new();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(

@@ -25,7 +25,8 @@ public sealed class ObserverPromotionTests
         await Eventually.HoldsAsync(
             async () => await joiner.ModeAsync(Cancellation) == "follower", EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);
 
-        // No further wait is needed: the leader counts a follower as synced when it acknowledges the history, before it starts serving.
+        // The next reconfig needs the joiner to be synced. It already is: a follower starts serving only after the leader has counted it as
+        // synced.
         string line = ensemble.Lines[1].Replace(":observer", $":participant;{joiner.ClientPort}", StringComparison.Ordinal);
         Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(line, null, null, -1))).Header.Error);
         await ensemble.WriteAsync(joiner);

@@ -9,7 +9,9 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 [Collection(nameof(Exclusive))]
 public sealed class SlowLinkTests
 {
-    /// <summary>Sending the write takes longer than a follower's timeout at 4 Mbit/s, and than the leader's at 2.5 Mbit/s.</summary>
+    /// <summary>
+    /// At 4 Mbit/s, sending the write takes longer than a follower's heartbeat timeout. At 2.5 Mbit/s, it also exceeds the leader's.
+    /// </summary>
     [Theory]
     [InlineData(4_000_000, false)]
     [InlineData(2_500_000, false)]

@@ -20,7 +20,7 @@ public sealed class LoadTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void A_change_notifies_all_watching_connections_in_one_loop_iteration()
+    public void A_change_notifies_all_watching_connections_in_one_event_loop_iteration()
     {
         int count = TestScale.Of(quick: 20_000, middle: 100_000, full: 1_000_000);
         TestClient writer = _driver.Connect(40_000);
@@ -51,7 +51,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    public void Thousands_of_sessions_reconnect_in_one_loop_iteration_and_expire_within_ten_iterations()
+    public void Thousands_of_sessions_reconnect_in_one_event_loop_iteration_and_expire_within_ten_iterations()
     {
         const int Timeout = 20_000;
         int count = TestScale.Of(quick: 3_000, middle: 20_000, full: 200_000);
@@ -91,7 +91,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    public void A_parent_with_very_many_children_is_filled_listed_recovered_and_emptied()
+    public void Very_many_children_of_one_znode_can_be_created_listed_recovered_and_deleted()
     {
         int count = TestScale.Of(quick: 50_000, middle: 200_000, full: 1_000_000);
         TestClient client = _driver.Connect(40_000);
@@ -128,7 +128,7 @@ public sealed class LoadTests
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.Delete)]
     [InlineData(OpCode.SetData)]
-    public void A_multi_that_fills_a_frame_is_applied_or_rolled_back_within_the_time_limit(OpCode type)
+    public void A_multi_of_the_maximum_request_size_is_applied_or_rolled_back_within_ten_seconds(OpCode type)
     {
         TestClient client = _driver.Connect(40_000);
         client.CreateOrFail("/a");

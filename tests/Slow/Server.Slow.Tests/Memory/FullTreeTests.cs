@@ -11,7 +11,7 @@ public sealed class FullTreeTests
     [Theory]
     [InlineData(CreateKind.Persistent)]
     [InlineData(CreateKind.Ephemeral)]
-    public async Task Locks_elections_and_registrations_still_work_when_another_application_fills_the_tree(CreateKind kind)
+    public async Task Locks_elections_and_service_registration_still_work_when_another_application_fills_the_tree_to_its_limit(CreateKind kind)
     {
         await using IsolationRun run = new(new() { Configuration = new Dictionary<string, string> { ["coordination.memoryLimitInKb"] = "1024" } });
         (_, MemberProcess follower, _) = await run.ServeAllAsync();
@@ -33,7 +33,8 @@ public sealed class FullTreeTests
             }
         }
 
-        // Together, these lock znodes exceed one session's share of the reserved tree space, so each release must return its space.
+        // A full tree keeps some space in reserve, and each session may use only part of it. Together these lock znodes exceed that part,
+        // so the loop succeeds only if each release frees its space.
         for (int i = 0; i < 200; i++)
             await (await other.CreateLock("/locks/orders/1").AcquireAsync(Hang.Limit, Cancellation)).DisposeAsync();
         await using IServiceRegistration service = other.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });

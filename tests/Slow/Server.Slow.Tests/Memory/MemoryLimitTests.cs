@@ -141,11 +141,11 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     }
 
     /// <summary>
-    /// The responses together exceed the heap size. Each carries the zxid at which it was built, so the number of equal zxids shows how
-    /// many listings ran without a write in between. The longest write latency is reported, not asserted.
+    /// The getChildren responses together exceed the heap size. Each carries the zxid at which it was built, so responses with equal zxids
+    /// had no write between them. The longest write latency is reported, not asserted.
     /// </summary>
     [Fact]
-    public async Task Writes_complete_between_many_large_getChildren_requests()
+    public async Task Writes_are_not_starved_by_many_concurrent_getChildren_requests_with_large_responses()
     {
         int children = TestScale.Of(100_000, 100_000, 500_000);
         CappedServers servers = _servers = await CappedServers.StartAsync(3, TestScale.Of(192, 192, 4096));

@@ -87,7 +87,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public void The_oldest_handshake_is_evicted_only_after_its_grace_period()
+    public void The_oldest_pending_TLS_handshake_is_evicted_for_a_new_one_only_after_its_grace_period()
     {
         FakeTimeProvider time = new();
         HandshakeSlots slots = new(2, time);
@@ -121,7 +121,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task The_sessionless_timeout_and_the_request_size_limit_also_apply_over_TLS()
+    public async Task The_timeout_for_connections_without_a_session_and_the_request_size_limit_also_apply_over_TLS()
     {
         FakeTimeProvider time = new();
         await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);

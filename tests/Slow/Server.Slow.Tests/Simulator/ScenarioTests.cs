@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Simulator;
 [Trait("Category", "Gate")]
 public sealed class ScenarioTests
 {
-    // The number of extra seeds that a scenario may need to reach all its coverage probes.
+    // The number of extra seeds that a scenario may need to reach all its coverage probes (the situations that it is meant to cover).
     private const int More = 10;
 
     private static int Runs => TestScale.Of(1, 1, 25);
@@ -19,7 +19,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Each_simulated_scenario_violates_no_invariant_and_reaches_its_coverage_probes(string name)
+    public void Each_simulated_scenario_violates_no_invariant_and_reaches_the_situations_it_is_meant_to_cover(string name)
     {
         Scenario scenario = Array.Find(ScenarioCatalog.All, scenario => scenario.Name == name)!;
         HashSet<string> missing = [.. scenario.CoverageProbes];

@@ -8,14 +8,17 @@ namespace Coordination.Server.Tests.Simulator;
 [Trait("Category", "Gate")]
 public sealed class SeedTests
 {
-    /// <summary>Enough runs to reach every common coverage probe. A time budget would make coverage depend on machine speed.</summary>
+    /// <summary>
+    /// The number of runs, enough to reach every common situation listed in <c>CoverageProbes</c>. A time budget would make coverage depend
+    /// on machine speed.
+    /// </summary>
     private const int Seeds = 100;
 
     private static readonly Lazy<Tally> Sample = new(static () =>
         Tally.Run(1, (ulong)TestScale.Of("COORDINATION_SIMULATION_SEEDS", Seeds, Seeds, 20_000), limit: null));
 
     [Fact]
-    public void Seeded_runs_violate_no_invariant_and_reach_the_coverage_probes()
+    public void Random_simulations_violate_no_invariant_and_reach_the_situations_they_are_meant_to_cover()
     {
         Tally tally = Sample.Value;
         TestReport.Line($"simulator: {tally}");

@@ -95,7 +95,9 @@ public sealed class FlipTests : IDisposable
         Assert.True(cases > 50);
     }
 
-    /// <summary>Changes a file's bytes one at a time, including its padding: every byte at full scale, and a sample otherwise.</summary>
+    /// <summary>
+    /// Changes a file's bytes one at a time, including its padding. A full-scale test run changes every byte, and other runs a sample.
+    /// </summary>
     private int Flip(GoldenStates golden, string path, byte[] content, int end, int lastRecord)
     {
         int step = TestScale.Of(Math.Max(1, end / 250), Math.Max(1, end / 500), 1);

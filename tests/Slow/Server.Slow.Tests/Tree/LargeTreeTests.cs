@@ -90,7 +90,7 @@ public sealed class LargeTreeTests
     }
 
     [Fact]
-    public void A_snapshot_skips_znodes_created_after_it_began_and_still_limits_the_work_per_slice()
+    public void Each_step_of_writing_a_snapshot_does_bounded_work_even_while_skipping_znodes_newer_than_the_snapshot()
     {
         Make("/p");
         TreeSnapshot snapshot = _tree.BeginSnapshot(new Zxid(_zxid), []);

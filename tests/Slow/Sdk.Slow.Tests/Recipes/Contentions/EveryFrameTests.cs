@@ -10,14 +10,15 @@ namespace Coordination.Recipes.Tests;
 /// </summary>
 public sealed class EveryFrameTests
 {
-    // Every recipe sends at least four frames: create, list, confirm and delete. A fault planned for a later frame may never trigger.
+    // Every recipe sends at least four frames: create, list, confirm ownership and delete. A fault planned for a later frame may never
+    // trigger.
     private const int CertainFrames = 4;
 
     public static TheoryData<string> Recipes => Contention.Names;
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Session_expiry_at_any_frame_leaves_no_znode_and_no_hanging_waiter(string recipe) =>
+    public Task Session_expiry_at_any_protocol_frame_of_an_acquisition_leaves_no_znode_and_no_hanging_waiter(string recipe) =>
         AtEveryFrameAsync(recipe, static async (server, proxy, client, direction, frame) =>
         {
             var met = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -40,7 +41,7 @@ public sealed class EveryFrameTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_connection_cut_at_any_frame_leaves_no_znode_and_no_hanging_waiter(string recipe) =>
+    public Task A_disconnect_at_any_protocol_frame_of_an_acquisition_leaves_no_znode_and_no_hanging_waiter(string recipe) =>
         AtEveryFrameAsync(recipe, static (_, proxy, _, direction, frame) => proxy.OnFrame(direction, frame, FrameVerdict.Cut));
 
     private static async Task AtEveryFrameAsync(

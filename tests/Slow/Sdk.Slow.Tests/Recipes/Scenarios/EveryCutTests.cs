@@ -13,7 +13,7 @@ public sealed class EveryCutTests
 {
     private const int AtOnce = 8;
 
-    /// <summary>How many frames per direction get a fault. The quick scale uses the first, the last and two in between.</summary>
+    /// <summary>How many frames per direction get a fault. A quick test run uses only the first, the last and two in between.</summary>
     private static readonly int Places = TestScale.Of(4, int.MaxValue, int.MaxValue);
 
     public static TheoryData<string> Recipes => Scenario.Names;

@@ -49,7 +49,9 @@ internal sealed class PersistentNodeScenario(bool ephemeral) : Scenario
     public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, context.Root.Value, 0);
 }
 
-/// <summary>Maintains a TTL znode, which outlives the first handle and is taken over by a second handle.</summary>
+/// <summary>
+/// Maintains a TTL znode through one recipe instance and then a second. The znode must outlive the first, and the second must take it over.
+/// </summary>
 internal sealed class TimeToLiveScenario : Scenario
 {
     private static readonly PersistentNodeOptions Options = new() { TimeToLive = TimeSpan.FromHours(1) };
@@ -79,7 +81,6 @@ internal sealed class TimeToLiveScenario : Scenario
     }
 }
 
-/// <summary>Registers, updates and deregisters a service instance.</summary>
 internal sealed class RegistrationScenario : Scenario
 {
     private static readonly ServiceInstance First = new() { Name = "stock", Id = "one", Address = "10.0.0.1", Port = 80 };

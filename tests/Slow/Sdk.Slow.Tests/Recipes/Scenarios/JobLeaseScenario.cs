@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Completes one run of a job, while another client repeatedly begins the job without completing it.</summary>
+/// <summary>Completes one run of a job, while another client repeatedly starts a run of the same job without completing it.</summary>
 internal sealed class JobLeaseScenario : Scenario
 {
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);

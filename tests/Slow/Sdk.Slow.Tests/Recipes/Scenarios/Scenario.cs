@@ -40,7 +40,7 @@ internal abstract class Scenario
         ["configuration"] = static () => new ConfigurationScenario(),
     };
 
-    /// <summary>The scenarios that only watch changes, so they make no write whose outcome could be unknown.</summary>
+    /// <summary>The names of the scenarios that only watch changes, and so make no write whose outcome could be unknown.</summary>
     private static readonly string[] Followers = ["caches", "picker", "configuration"];
 
     public static TheoryData<string> Names => [.. All.Keys];

@@ -7,7 +7,6 @@ internal sealed class Sections
     private readonly List<Presence> _inside = [];
     private readonly List<string> _faults = [];
 
-    /// <summary>A description of each mutual exclusion violation.</summary>
     public IReadOnlyList<string> Faults
     {
         get

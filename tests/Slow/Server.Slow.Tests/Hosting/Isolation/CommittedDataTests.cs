@@ -36,7 +36,9 @@ public sealed class CommittedDataTests
         await run.IdentityAsync(run.All);
     }
 
-    /// <summary>The extra elections give the returning member an epoch equal to or higher than the new leader's.</summary>
+    /// <summary>
+    /// With extra elections, the epoch of the member that has the newer writes is equal to or higher than the new leader's.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

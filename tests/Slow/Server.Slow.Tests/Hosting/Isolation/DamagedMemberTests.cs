@@ -54,7 +54,7 @@ public sealed class DamagedMemberTests
             await run.ErrorAsync(Damaged, victim);
             await run.AssertNotServingAsync(victim, lagging);
 
-            // A log can look truncated only because its disk is not mounted yet, so the member checks the log again at each start.
+            // A log may merely look truncated because its disk is not mounted yet, so the member checks the log again at each start.
             Assert.Equal(damage != Damage.TruncatedLog, files.NeedsResync);
             Assert.True(files.AcceptedEpoch >= acceptedEpoch);
             Assert.DoesNotContain("truncate -s", victim.Process.Output, StringComparison.Ordinal);

@@ -35,7 +35,7 @@ public sealed class DivergedMemberTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_diverged_member_with_the_longest_log_waits_for_the_others_to_form_a_quorum(bool inSnapshot)
+    public async Task A_member_whose_tree_has_diverged_waits_for_the_others_to_form_a_quorum_even_if_its_log_is_the_longest(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (MemberProcess absent, MemberProcess diverged, MemberProcess lagging) = await run.ServeAllAsync();

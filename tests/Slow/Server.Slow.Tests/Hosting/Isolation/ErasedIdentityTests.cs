@@ -4,15 +4,17 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>
-/// A leader of an older version lets a client overwrite the ensemble identity in <c>/zookeeper</c>. The next leader of the current version
-/// must recover the identity and protect it.
+/// The ensemble identity, stored in <c>/zookeeper</c>, tells one ensemble's data from another's. A leader of an older version lets a client
+/// overwrite it. The next leader of the current version must recover the identity and protect it.
 /// </summary>
 public sealed class ErasedIdentityTests
 {
     private const int Recovered = 760;
     private const int NoIdentity = 761;
 
-    /// <summary>One member is down while the identity is erased. If the leader created a new one, that member could not rejoin.</summary>
+    /// <summary>
+    /// One member is down while the identity is erased. If the leader created a new identity, that member could not rejoin.
+    /// </summary>
     [Theory]
     [InlineData(MemberKind.Released, false)]
     [InlineData(MemberKind.Released, true)]
@@ -35,7 +37,7 @@ public sealed class ErasedIdentityTests
             await run.WriteAsync(run[1], $"b{i}-", 50);
         await IsolationRun.StopAsync(run[2], run[1]);
 
-        // Release 0.1.1 removes the identity from the commit record.
+        // Release 0.1.1 also removes the identity from the commitRecord file. Deleting that file simulates this.
         foreach (MemberProcess member in (MemberProcess[])[run[1], run[2]])
         {
             if (isOnlyInOldFiles)

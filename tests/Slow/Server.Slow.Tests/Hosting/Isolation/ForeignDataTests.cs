@@ -11,7 +11,7 @@ public sealed class ForeignDataTests
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Released)]
-    public async Task A_volume_from_another_ensemble_is_refused_even_with_a_higher_epoch(MemberKind writer)
+    public async Task A_member_with_another_ensembles_data_cannot_join_even_if_its_epoch_is_higher(MemberKind writer)
     {
         await using IsolationRun earlier = new(new() { Kinds = [writer, writer, writer] });
         new MemberFiles(earlier[2]).SetEpoch(20);

@@ -9,7 +9,7 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 public sealed class RepairProcedureTests
 {
     [Fact]
-    public async Task A_member_whose_data_loss_was_accepted_does_not_become_leader_when_it_starts_first()
+    public async Task After_the_operator_accepts_a_members_data_loss_that_member_does_not_become_leader_by_starting_first()
     {
         await using IsolationRun run = new();
         (MemberProcess emptied, MemberProcess rejected, MemberProcess lagging) = await run.ServeAllAsync();
@@ -53,7 +53,7 @@ public sealed class RepairProcedureTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_empty_member_syncs_from_the_intact_member_instead_of_the_diverged_one(bool inSnapshot)
+    public async Task An_empty_member_copies_its_data_from_an_intact_member_and_not_from_one_whose_tree_has_diverged(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (MemberProcess wrong, MemberProcess right, MemberProcess empty) = (run[3], run[2], run[1]);
@@ -79,7 +79,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task The_intact_member_keeps_its_data_when_a_diverged_leader_syncs_an_empty_member()
+    public async Task An_intact_member_keeps_its_data_when_a_leader_copies_its_own_diverged_tree_to_an_empty_member()
     {
         await using IsolationRun run = new();
         (MemberProcess empty, MemberProcess wrong, MemberProcess right) = await run.ServeAllAsync();
@@ -142,7 +142,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task The_last_member_with_data_keeps_it_but_does_not_serve_after_wiped_members_elect_a_leader()
+    public async Task If_two_wiped_members_elect_a_leader_the_third_keeps_its_data_but_serves_no_clients()
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["readonlymode.enabled"] = "true" };
         await using IsolationRun run = new(new() { Configuration = settings });
@@ -156,7 +156,7 @@ public sealed class RepairProcedureTests
         keeper.Start();
         Assert.Contains("only copy", await run.ErrorAsync(OtherEnsemble, keeper), StringComparison.Ordinal);
 
-        // Read-only mode would begin after two seconds.
+        // Keep checking for three seconds, because a member that wrongly entered read-only mode would start serving after two.
         for (int i = 0; i < 3; i++)
             await run.AssertNotServingAsync(keeper);
 

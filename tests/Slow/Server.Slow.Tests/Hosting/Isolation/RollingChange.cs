@@ -55,7 +55,10 @@ internal static class RollingChange
             "a client no longer writes");
     }
 
-    /// <summary>Creates ephemeral znodes continuously. A lost session deletes them, so it is detected as lost writes.</summary>
+    /// <summary>
+    /// Creates ephemeral znodes continuously. If the session is lost they disappear, so the check for lost writes also detects a lost
+    /// session.
+    /// </summary>
     private sealed class Writer : IAsyncDisposable
     {
         private readonly Task _writing;

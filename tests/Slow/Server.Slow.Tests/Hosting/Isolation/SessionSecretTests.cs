@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>
-/// Tests a gradual rollout of the session secret. Apache's predictable session password is accepted only for sessions opened without the
-/// secret.
+/// Tests a gradual rollout of the session secret, the key from which members derive unpredictable session passwords. Apache's predictable
+/// password is accepted only for sessions opened without the secret.
 /// </summary>
 public sealed class SessionSecretTests
 {
@@ -65,7 +65,7 @@ public sealed class SessionSecretTests
     }
 
     [Fact]
-    public async Task A_session_older_than_the_session_secret_can_still_be_resumed_after_a_new_member_rejects_it()
+    public async Task A_session_opened_before_the_session_secret_was_set_is_rejected_by_a_new_member_but_resumes_on_an_old_one()
     {
         await using IsolationRun run = new();
         await run.ServeAsync(run[1], run[2]);
@@ -77,7 +77,8 @@ public sealed class SessionSecretTests
 
         await Assert.ThrowsAsync<IOException>(() => OpenAsync(run[3], session.SessionId, session.Password));
 
-        // A member that predates the secret accepts the old password and returns a secret-based password, which the new member accepts.
+        // A member that joined before the secret was set accepts the old password. It returns a password derived from the secret, which the
+        // new member accepts too.
         ConnectResponse resumed = await OpenAsync(run[1], session.SessionId, session.Password);
         Assert.Equal(session.SessionId, resumed.SessionId);
         await AssertResumesAsync(run, [resumed]);

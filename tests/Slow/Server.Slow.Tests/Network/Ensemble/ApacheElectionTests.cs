@@ -34,7 +34,7 @@ public sealed class ApacheElectionTests
     [Theory]
     [InlineData(1)]
     [InlineData(9)]
-    public async Task A_non_member_finds_the_Apache_leader_whichever_side_opens_the_connection(long id)
+    public async Task A_server_outside_the_ensemble_finds_the_Apache_leader_whichever_side_opens_the_election_connection(long id)
     {
         QuorumConfiguration configuration = ConfigurationOf(null);
         await using MemberProcess second = Start(2, configuration);
