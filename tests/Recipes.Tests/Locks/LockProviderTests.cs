@@ -38,7 +38,7 @@ public sealed class LockProviderTests
     [InlineData("/orders/7", "/locks/%/orders/7")]
     [InlineData("orders/7/", "/locks/orders/7/%")]
     [InlineData("orders//7", "/locks/orders/%/7")]
-    public async Task A_lock_name_with_an_extra_slash_maps_to_a_different_path_than_without_it_and_logs_one_warning(string name, string path)
+    public async Task An_extra_slash_in_a_lock_name_changes_the_lock_path_and_logs_one_warning(string name, string path)
     {
         await using var fixture = new FakeFixture();
         var log = new FakeLogCollector();

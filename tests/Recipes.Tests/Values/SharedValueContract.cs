@@ -78,7 +78,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     }
 
     [Fact]
-    public async Task A_shared_values_change_stream_survives_session_loss_and_unreadable_data_and_completes_on_disposal()
+    public async Task The_change_stream_of_a_SharedValue_ends_on_disposal_but_not_on_session_loss_or_unreadable_data()
     {
         ISharedValue<int> count = _one.CreateSharedCount(Path);
         await count.SetAsync(7);

@@ -117,7 +117,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Partly_received_large_requests_get_receive_memory_in_arrival_order_up_to_MaxReceivingBytes()
+    public void Large_requests_are_buffered_in_arrival_order_and_wait_once_MaxReceivingBytes_is_reached()
     {
         using TrafficDriver server = new(new TrafficLimits { MaxReceivingBytes = 2 * LargeWrite.Length });
         ScriptedConnection[] writers = Connect(server, 4);
