@@ -15,6 +15,7 @@ internal sealed class ServerProcess : IDisposable
     private const int SignalStop = 19;
     private const int FirstPort = 15_000;
     private const int EndOfPorts = 32_000;
+    private static int _portCounter = Random.Shared.Next(EndOfPorts);
     private readonly Func<int, ProcessStartInfo> _start;
     private readonly string _directory;
     private readonly TextWriter _log;
@@ -164,21 +165,15 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    public static int[] FreePorts(int count)
-    {
-        HashSet<int> ports = [];
-        while (ports.Count < count)
-            ports.Add(FreePort());
-        return [.. ports];
-    }
+    public static int[] FreePorts(int count) => [.. Enumerable.Range(0, count).Select(static _ => FreePort())];
 
     // Stay below the ephemeral port range. A client that polls a port in that range eventually connects to itself, which keeps the server
-    // from listening.
+    // from listening. Count upward instead of drawing at random, because a server that was just launched has not bound its ports yet.
     public static int FreePort()
     {
         while (true)
         {
-            int port = Random.Shared.Next(FirstPort, EndOfPorts);
+            int port = FirstPort + (Interlocked.Increment(ref _portCounter) % (EndOfPorts - FirstPort));
             using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {
