@@ -9,6 +9,8 @@ namespace Coordination.Server.Replication;
 /// <summary>The state that a server starts from: an optional snapshot plus the log entries after it.</summary>
 internal sealed class RecoveredState
 {
+    private const int PrefetchCount = 32;
+
     private readonly CommittedState _state;
 
     public RecoveredState()
@@ -80,6 +82,17 @@ internal sealed class RecoveredState
     /// <exception cref="JuteFormatException">The entry is not a transaction.</exception>
     public void Replay(ReadOnlySpan<byte> logEntry) => Replay(TransactionCodec.Read(logEntry));
 
+    /// <summary>Applies transactions in order. In a large tree, this is faster than separate calls, because cache misses overlap.</summary>
+    public void Replay(ReadOnlySpan<Transaction> transactions)
+    {
+        for (int i = 0; i < transactions.Length; i++)
+        {
+            if (i % PrefetchCount == 0)
+                Prefetch(transactions.Slice(i, Math.Min(PrefetchCount, transactions.Length - i)));
+            Replay(transactions[i]);
+        }
+    }
+
     public void Replay(in Transaction transaction)
     {
         if (transaction.Header.Zxid <= LastZxid)
@@ -96,5 +109,22 @@ internal sealed class RecoveredState
         MismatchSince = digest == Tree.Digest ? null : MismatchSince ?? LastZxid;
         if (!LastDigestMatched)
             DigestMismatches++;
+    }
+
+    private void Prefetch(ReadOnlySpan<Transaction> transactions)
+    {
+        Span<uint> hashes = stackalloc uint[transactions.Length];
+        for (int i = 0; i < transactions.Length; i++)
+        {
+            hashes[i] = transactions[i].Record switch
+            {
+                CreateTransaction create => Tree.HashOf(create.Path),
+                SetDataTransaction set => Tree.HashOf(set.Path),
+                DeleteTransaction delete => Tree.HashOf(delete.Path),
+                _ => 0,
+            };
+        }
+
+        Tree.Prefetch(hashes);
     }
 }

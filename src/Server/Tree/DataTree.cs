@@ -296,6 +296,12 @@ internal sealed class DataTree
         _store.Prefetch(hashes);
     }
 
+    /// <summary>Loads into the CPU cache the hash buckets for results of <see cref="HashOf"/>, and overwrites those results.</summary>
+    public void Prefetch(Span<uint> hashes) => _store.Prefetch(hashes);
+
+    /// <summary>The hash under which a path is indexed. It is meaningless if the parent does not exist yet.</summary>
+    public uint HashOf(string path) => SlabHash.Of(FindParent(path, out ReadOnlySpan<char> name), name);
+
     public bool HasSnapshot => _snapshot is not null;
 
     /// <summary>

@@ -150,8 +150,7 @@ internal static class StateRebuild
         });
         while (parts.Take() is { } part)
         {
-            foreach (ref readonly Operations.Transaction transaction in part.Transactions)
-                state.Replay(transaction);
+            state.Replay(part.Transactions);
             part.Clear();
         }
     }
