@@ -28,6 +28,8 @@ internal static class ClientCommand
             }
 
             bool isQuick = arguments.GetValue(quick);
+            if (!isQuick)
+                KnownServers.UsePublished();
             var settings = new ClientSettings(
                 isQuick ? 1 : arguments.GetValue(runs),
                 TimeSpan.FromSeconds(isQuick ? 0.2 : arguments.GetValue(seconds)),

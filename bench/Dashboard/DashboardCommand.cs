@@ -42,6 +42,8 @@ internal static class DashboardCommand
             $"Dashboard with {znodes} znodes (ms)", "Tree", "Page", "First", "Slowest", "Rows", "Complete", "MiB", Table.MetColumn);
         var summary = new Table("All pages", "Tree", "Slowest response (ms)", "Longest scan (ms)", "Memory while open (MiB)");
         List<bool> met = [];
+        if (!usesApache)
+            KnownServers.UsePublished();
         foreach (TreeShape shape in shapes)
         {
             Console.WriteLine($"Measuring {shape}");

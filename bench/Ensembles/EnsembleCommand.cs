@@ -65,6 +65,8 @@ internal static class EnsembleCommand
                 $"""
                 Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.
                 The lower bound is one `fdatasync` ({run.Floor.Sync:0} µs) plus two loopback round trips ({run.Floor.RoundTrip:0} µs each).
+                With three plain writers on the shared disk, a small fsync takes {run.SharedDisk.Sync:0} µs,
+                and each writer stores {run.SharedDisk.LargeWrites:#,0} values of 256 KiB per second.
                 """,
                 table);
         }

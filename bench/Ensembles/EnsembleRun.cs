@@ -23,9 +23,14 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     private readonly Dictionary<(string Ensemble, string WorkloadName), Trials> _trials = [];
     private readonly Trials _syncs = new();
     private readonly Trials _roundTrips = new();
+    private readonly Trials _sharedSyncs = new();
+    private readonly Trials _largeWrites = new();
 
     /// <summary>The median times of an fsync and of a round trip in this run, in microseconds.</summary>
     public (double Sync, double RoundTrip) Floor => (_syncs.Median, _roundTrips.Median);
+
+    /// <summary>What the shared disk allows each member: the microseconds per small fsync, and the 256 KiB values per second.</summary>
+    public (double Sync, double LargeWrites) SharedDisk => (_sharedSyncs.Median, _largeWrites.Median);
 
     public IReadOnlyList<ResultRow> Measure()
     {
@@ -68,6 +73,10 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     private void Run(int run, EnsembleWorkload[] works, List<EnsembleProcesses> ensembles)
     {
         Report($"run {run} of {settings.Runs}");
+        _sharedSyncs.Add(Ensembles.Floor.SharedSync(Ensembles.Floor.EntrySize));
+
+        // At best, the four values in flight share one fsync.
+        _largeWrites.Add(4e6 / Ensembles.Floor.SharedSync(4 * 256 * 1024));
         foreach (EnsembleWorkload work in works)
         {
             if (work.IsSingle)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Bench.Load;
 using Coordination.Bench.Native;
+using Coordination.Bench.Targets;
 using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Bench.Ensembles;
@@ -13,8 +14,10 @@ namespace Coordination.Bench.Ensembles;
 /// </summary>
 internal static class Floor
 {
+    public const int EntrySize = 200;
+
     private const int Times = 300;
-    private const int EntrySize = 200;
+    private const int SharedTimes = 100;
 
     /// <summary>The median time of a small write and its fsync, in microseconds.</summary>
     public static double Sync()
@@ -29,9 +32,7 @@ internal static class Floor
             for (int i = 0; i < Times; i++)
             {
                 long startedAt = Stopwatch.GetTimestamp();
-                RandomAccess.Write(file, entry, (long)i * EntrySize);
-                if (Libc.SyncData((int)file.DangerousGetHandle()) != 0)
-                    throw new IOException("fdatasync failed.");
+                WriteAndSync(file, entry, (long)i * EntrySize);
                 latency.Record((long)Stopwatch.GetElapsedTime(startedAt).TotalNanoseconds);
             }
 
@@ -41,6 +42,18 @@ internal static class Floor
         {
             File.Delete(path);
         }
+    }
+
+    /// <summary>The mean time of an append and its fsync while one thread per member does the same on this disk, in microseconds.</summary>
+    public static double SharedSync(int size)
+    {
+        using var start = new Barrier(EnsembleProcesses.Size);
+        Task<double>[] writers =
+        [
+            .. Enumerable.Range(0, EnsembleProcesses.Size).Select(_ => Task.Factory.StartNew(
+                () => Append(size, start), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)),
+        ];
+        return writers.Average(static writer => writer.GetAwaiter().GetResult());
     }
 
     /// <summary>Median time of a round trip of a small message between two threads over loopback, in microseconds.</summary>
@@ -69,6 +82,26 @@ internal static class Floor
         near.Shutdown(SocketShutdown.Both);
         echo.Join();
         return latency.Percentile(0.5);
+    }
+
+    private static double Append(int size, Barrier start)
+    {
+        using SafeFileHandle file = File.OpenHandle(
+            Path.GetTempFileName(), FileMode.Create, FileAccess.Write, options: FileOptions.DeleteOnClose);
+        RandomAccess.SetLength(file, (long)SharedTimes * size);
+        byte[] entry = new byte[size];
+        start.SignalAndWait();
+        long startedAt = Stopwatch.GetTimestamp();
+        for (int i = 0; i < SharedTimes; i++)
+            WriteAndSync(file, entry, (long)i * size);
+        return Stopwatch.GetElapsedTime(startedAt).TotalMicroseconds / SharedTimes;
+    }
+
+    private static void WriteAndSync(SafeFileHandle file, byte[] entry, long offset)
+    {
+        RandomAccess.Write(file, entry, offset);
+        if (Libc.SyncData((int)file.DangerousGetHandle()) != 0)
+            throw new IOException("fdatasync failed.");
     }
 
     private static void Echo(int descriptor)
