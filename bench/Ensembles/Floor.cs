@@ -48,12 +48,11 @@ internal static class Floor
     public static double SharedSync(int size)
     {
         using var start = new Barrier(EnsembleProcesses.Size);
-        Task<double>[] writers =
-        [
-            .. Enumerable.Range(0, EnsembleProcesses.Size).Select(_ => Task.Factory.StartNew(
-                () => Append(size, start), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)),
-        ];
-        return writers.Average(static writer => writer.GetAwaiter().GetResult());
+        double[] times = new double[EnsembleProcesses.Size];
+        Thread[] writers = [.. times.Select((_, i) => new Thread(() => times[i] = Append(size, start)))];
+        Array.ForEach(writers, static writer => writer.Start());
+        Array.ForEach(writers, static writer => writer.Join());
+        return times.Average();
     }
 
     /// <summary>Median time of a round trip of a small message between two threads over loopback, in microseconds.</summary>
