@@ -49,6 +49,7 @@ internal sealed class Fixtures(string output)
 
         await Content.WriteZnodesAsync(client, "/in-log");
         await Content.WriteRecipesAsync(client);
+        using IDisposable application = await HostedContent.WriteAsync(client, server.ConnectionString);
         await OrleansRows.WriteAsync(client);
         await WriteProtectedTextAsync(server.ConnectionString);
         await WriteFallbackFileAsync(server.ConnectionString);

@@ -19,4 +19,5 @@ await fixtures.WriteStandaloneAsync();
 await fixtures.WriteEnsembleAsync();
 await fixtures.WriteEmbeddedEnsembleAsync();
 await fixtures.WriteRepairAsync();
+await new ToolFiles(Path.Combine(output, "init")).WriteEnsembleAsync();
 return 0;

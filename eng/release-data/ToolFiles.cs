@@ -3,7 +3,7 @@ using Coordination.Server.Tests.Releases;
 
 namespace Coordination.ReleaseData;
 
-/// <summary>Runs the released tool to write a backup, an export and two contexts.</summary>
+/// <summary>Runs the released tool to write a backup, an export, two contexts and the files of an ensemble.</summary>
 /// <param name="directory">The tool's working directory and configuration directory.</param>
 internal sealed class ToolFiles(string directory)
 {
@@ -25,6 +25,13 @@ internal sealed class ToolFiles(string directory)
         foreach (string file in named)
             File.Delete(Path.Combine(directory, file));
         await Fixtures.HideDirectoryAsync(directory, "secure.json");
+    }
+
+    public async Task WriteEnsembleAsync()
+    {
+        Directory.CreateDirectory(directory);
+        await RunAsync("init .");
+        await Fixtures.HideDirectoryAsync(directory, "*");
     }
 
     private async Task RunAsync(string arguments)

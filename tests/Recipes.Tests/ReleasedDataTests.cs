@@ -21,6 +21,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     public static TheoryData<string> Releases => [.. ReleasedFiles.Versions];
 
+    public static TheoryData<string> ReleasesWithJobsAndHistory => [.. ReleasedFiles.Since("0.2.0")];
+
     public async ValueTask DisposeAsync()
     {
         if (_client is not null)
@@ -168,6 +170,49 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         File.Copy(ReleasedFiles.PathOf(release, "fallback.json"), file);
 
         AssertConfiguration(file);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithJobsAndHistory))]
+    public async Task Job_records_written_by_an_earlier_release_keep_their_schedules_and_runs(string release)
+    {
+        var jobs = new ScheduledJobManager(await OpenAsync(release));
+
+        ScheduledJobStatus report = await jobs.TriggerAsync("report");
+        ScheduledJobStatus cleanup = (await jobs.GetAsync("cleanup"))!;
+
+        Assert.Equal(("0 2 1 7 *", new DateTimeOffset(2025, 7, 1, 2, 0, 0, TimeSpan.Zero)), (report.Schedule, report.NextRun));
+        Assert.Equal(ScheduledJobOutcome.Succeeded, Assert.Single(report.Runs).Outcome);
+        Assert.Equal((true, 1), (cleanup.IsPaused, cleanup.Instances));
+        Assert.Contains("The disk is full.", Assert.Single(cleanup.Runs).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithJobsAndHistory))]
+    public async Task Configuration_history_written_by_an_earlier_release_continues_and_rolls_back(string release)
+    {
+        CoordinationClient client = await OpenAsync(release);
+        var writer = new ConfigurationWriter(client, "/settings");
+        await writer.SetAsync("Prices:Vat", "23");
+
+        IReadOnlyList<ConfigurationRevision> history = await writer.GetHistoryAsync();
+        ConfigurationRevision newRate = Assert.Single(history, static revision => revision.Message == "New rate");
+        await writer.CommitAsync(await writer.PlanRollbackAsync(newRate.Number - 1));
+
+        Assert.Equal(4, history.Count(static revision => revision.Author == "pricing"));
+        Assert.Equal("19", (await client.TryGetAsync("/settings/Prices/Vat"))?.ReadText());
+        Assert.Equal("EUR", (await client.TryGetAsync("/settings/Prices/Currency"))?.ReadText());
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithJobsAndHistory))]
+    public async Task A_configuration_report_from_an_earlier_release_counts_as_applied(string release)
+    {
+        CoordinationClient client = await OpenAsync(release);
+
+        ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(client, new CoordinationConfigurationSource { Root = "/settings" });
+
+        Assert.Equal(RolloutState.Applied, Assert.Single(await rollout.WaitAsync(Hang.Limit)).State);
     }
 
     private void AssertConfiguration(string? fallbackFile)

@@ -9,6 +9,9 @@ public static class ReleasedFiles
     public static IReadOnlyList<string> Versions =>
         [.. new DirectoryInfo(Root).EnumerateDirectories().Select(static release => release.Name).Order(StringComparer.Ordinal)];
 
+    /// <summary>The latest release. The gate builds only this one, and the full suite builds all.</summary>
+    public static string Latest => Versions.MaxBy(Version.Parse)!;
+
     /// <summary>
     /// The version from <c>FREEZE_RELEASE</c>, for which the tests write new files to tests/Releases. It is null in an ordinary test run.
     /// </summary>
@@ -27,7 +30,7 @@ public static class ReleasedFiles
         copy.CopyFrom(PathOf(release, name));
 
         // Restrict the permissions: Git does not preserve them, and the server rejects a secret file that other users can read.
-        foreach (string secret in Directory.EnumerateFiles(copy.Path, "*.secret", SearchOption.AllDirectories))
+        foreach (string secret in Directory.EnumerateFiles(copy.Path, "*secret", SearchOption.AllDirectories))
         {
             if (!OperatingSystem.IsWindows())
                 File.SetUnixFileMode(secret, UnixFileMode.UserRead | UnixFileMode.UserWrite);

@@ -10,6 +10,8 @@ public sealed class ReleasedFileTests
 {
     public static TheoryData<string> Releases => [.. ReleasedFiles.Since("0.1.1")];
 
+    public static TheoryData<string> ReleasesWithInit => [.. ReleasedFiles.Since("0.2.0")];
+
     public static MatrixTheoryData<string, string> Restores =>
         new(ReleasedFiles.Since("0.1.1"), ["restore backup.snapshot --subtree /in-log", "import export.json"]);
 
@@ -61,6 +63,19 @@ public sealed class ReleasedFileTests
         Assert.Contains($"user={RecordedState.SuperUser}", Settings(current));
 
         static HashSet<string> Settings(JsonElement context) => [.. context.EnumerateObject().Select(static pair => $"{pair.Name}={pair.Value}")];
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithInit))]
+    public async Task The_context_from_the_init_command_of_an_earlier_release_names_its_servers_and_certificate(string release)
+    {
+        await using TestTool tool = new();
+        tool.Directory.CopyFrom(ReleasedFiles.PathOf(release, "init"));
+
+        JsonElement context = (await tool.SucceedAsync("context", "show", "--context", "context.json", "--json")).Json;
+
+        Assert.Equal("127.0.0.1:2281,127.0.0.1:2282,127.0.0.1:2283", context.GetProperty("server").GetString());
+        Assert.Equal(tool.Directory.Combine("admin.pem"), context.GetProperty("tlsCert").GetString());
     }
 
     private static void CopyFiles(string release, TestTool tool)

@@ -18,6 +18,8 @@ public sealed partial class ReleasedDataTests
 
     public static TheoryData<string> ReleasesWithRepair => [.. ReleasedFiles.Since("0.1.1")];
 
+    public static TheoryData<string> ReleasesWithInit => [.. ReleasedFiles.Since("0.2.0")];
+
     /// <summary>
     /// Both root znodes have the same kinds of children. One subtree is recovered from the snapshot, the other from the log.
     /// </summary>
@@ -178,6 +180,23 @@ public sealed partial class ReleasedDataTests
             .. Directory.GetFiles(copy.Combine($"3/quarantine/{slot}/version-2")).Order(StringComparer.Ordinal)
                 .Select(static file => $"{Path.GetFileName(file)} {Convert.ToHexString(File.ReadAllBytes(file))}"),
         ];
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithInit))]
+    public void Member_settings_from_the_init_command_of_an_earlier_release_keep_their_meaning(string release)
+    {
+        LinuxOnly.Require();
+        using TempDirectory copy = ReleasedFiles.Copy(release, "init");
+        using Relocation relocation = new(copy.Path);
+
+        CoordinationServerOptions options =
+            ServerConfiguration.Read(copy.Combine("member-2/zoo.cfg"), [], new Dictionary<string, string>()).Options;
+
+        Assert.Equal(copy.Combine("member-2/data"), options.DataDirectory);
+        Assert.True(options.EnforceQuota);
+        Assert.True(options.Security.EnforceAuthentication);
+        Assert.Equal(["x509"], options.Security.EnforcedSchemes);
     }
 
     private static void Configure(CoordinationServerOptions options)
