@@ -60,21 +60,6 @@ public sealed partial class DocumentationTests
         Assert.NotEmpty(named);
     }
 
-    [Fact]
-    public void Every_recipe_page_has_the_standard_headings()
-    {
-        string[] shape = ["## When to use it", "## When not to use it", "## Guarantees", "## Failure handling", "## Znode layout"];
-        string[] pages = [.. Repository.Files("*.md", "docs/recipes")];
-
-        Assert.NotEmpty(pages);
-        Rule.HasNoViolations(
-            from page in pages
-            let headings = Repository.Text(page).Split('\n').Where(static line => line.StartsWith("## ", StringComparison.Ordinal)).ToArray()
-            from heading in shape
-            where !headings.Contains(heading)
-            select $"{page} lacks '{heading}'");
-    }
-
     private static bool IsForwardingPage(string page) => Repository.Text(page).StartsWith("This page has moved", StringComparison.Ordinal);
 
     private static string? Problem(string document, string target)

@@ -10,10 +10,13 @@ public enum MemberKind
 
     Apache,
 
-    /// <summary>The Coordination server of release 0.1.0.</summary>
+    /// <summary>The Coordination server of release 0.1.0. Only the full suite builds it.</summary>
     Released,
 
     /// <summary>The Coordination server of release 0.1.1. Only the full suite builds it.</summary>
+    SecondRelease,
+
+    /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }
 

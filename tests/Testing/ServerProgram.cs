@@ -18,7 +18,7 @@ public static class ServerProgram
             : [Host(), Path.Combine(AppContext.BaseDirectory, "Coordination.Server.dll")];
 
     /// <summary>Returns the command of a released server. Skips the test unless <c>eng/build-release.sh</c> has built it.</summary>
-    public static IReadOnlyList<string> ReleasedCommand(string version = "0.1.0")
+    public static IReadOnlyList<string> ReleasedCommand(string version)
     {
         string missing = $"The released server is not built. Run eng/build-release.sh {version}.";
         string server = Path.GetFullPath(ReleasedFiles.PathOf($"../../artifacts/release/{version}/Server/Coordination.Server.dll"));
@@ -48,7 +48,7 @@ public static class ServerProgram
         if (kind == MemberKind.Current)
             return [.. Command, file, .. defines];
         if (kind != MemberKind.Apache)
-            return [.. ReleasedCommand(kind == MemberKind.Released ? "0.1.0" : "0.1.1"), file, .. defines];
+            return [.. ReleasedCommand(VersionOf(kind)), file, .. defines];
 
         Peers.Require(Peer.Apache);
         return
@@ -64,6 +64,13 @@ public static class ServerProgram
     /// <summary>Whether an exited server process failed because one of its ports was in use.</summary>
     internal static bool FailedToBind(RunningProcess process) =>
         process.ExitCode == AddressInUse || $"{process.Output}{process.Error}".Contains("BindException", StringComparison.Ordinal);
+
+    private static string VersionOf(MemberKind kind) => kind switch
+    {
+        MemberKind.Released => "0.1.0",
+        MemberKind.SecondRelease => "0.1.1",
+        _ => ReleasedFiles.Latest,
+    };
 
     private static string Host() =>
         Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";

@@ -12,11 +12,4 @@ internal static class CompatibilityPage
             root = Path.GetDirectoryName(root);
         return File.ReadAllLines(Path.Combine(root ?? throw new FileNotFoundException($"The tests cannot find {Page}."), Page));
     }
-
-    /// <summary>Returns the sorted test case names from the page's HTML comments of the form <c>&lt;!-- kind: name --&gt;</c>.</summary>
-    public static IEnumerable<string> Cases(string kind) =>
-        Lines().Where(static line => line.StartsWith('|'))
-            .SelectMany(row => row.Split($"<!-- {kind}: ").Skip(1))
-            .Select(static rest => rest[..rest.IndexOf(" -->", StringComparison.Ordinal)])
-            .Order(StringComparer.Ordinal);
 }

@@ -149,12 +149,20 @@ public sealed class DiskFullTests : IDisposable
         await using TestServer server = await TestServer.StartAsync(options, disk);
         int before = Snapshots().Length;
         Assert.True(before >= 9);
+        bool hasPurgeBegun = false;
+        disk.Listing = () => hasPurgeBegun |= Thread.CurrentThread.Name == "Coordination purge";
         disk.Available = LowSpace;
         await WaitForValueAsync(server, "405 ");
         if (purge)
             await Eventually.HoldsAsync(() => Snapshots().Length == 1, Hang.Limit, () => string.Join('\n', Snapshots()));
-        else
-            Assert.Equal(before, Snapshots().Length);
+
+        // Each disk check asks for a purge, and the checking thread starts it. Stopping the server then waits for the purge's thread.
+        int checks = 0;
+        disk.Measuring = () => Interlocked.Increment(ref checks);
+        await Eventually.HoldsAsync(() => Volatile.Read(ref checks) >= 10, static () => "The server no longer checks its disk.");
+        await server.Host.DisposeAsync();
+        Assert.Equal(purge, hasPurgeBegun);
+        Assert.Equal(purge ? 1 : before, Snapshots().Length);
     }
 
     /// <summary>

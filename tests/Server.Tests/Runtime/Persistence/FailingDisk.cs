@@ -44,7 +44,14 @@ internal sealed class FailingDisk : IDisk
     /// <summary>The free space to report, or null for the real value.</summary>
     public DiskSpace? Available { get; set; }
 
-    public DiskSpace Space(string directory) => Available ?? _disk.Space(directory);
+    /// <summary>Runs whenever the free space is read.</summary>
+    public Action? Measuring { get; set; }
+
+    public DiskSpace Space(string directory)
+    {
+        Measuring?.Invoke();
+        return Available ?? _disk.Space(directory);
+    }
 
     public IDisposable? TryLock(string path, string holder) => _disk.TryLock(path, holder);
 

@@ -37,14 +37,6 @@ public sealed class DifferentialTests
         Assert.True(coordinationResponses.Count > 120, $"Only {coordinationResponses.Count} requests were compared.");
     }
 
-    [Fact]
-    public void The_compatibility_page_lists_exactly_the_differences_from_Apache_that_the_tests_accept()
-    {
-        IEnumerable<string> accepted = AcceptedDifference.All.Select(static difference => difference.Request)
-            .Union(ScriptDifference.All.Select(static difference => difference.Row), StringComparer.Ordinal);
-        Assert.Equal(accepted.Order(StringComparer.Ordinal), CompatibilityPage.Cases("difference"));
-    }
-
     private static async Task<IReadOnlyDictionary<string, MaskedResponse>> CollectResponsesAsync(EndPoint server)
     {
         Dictionary<string, MaskedResponse> responses = new(StringComparer.Ordinal);

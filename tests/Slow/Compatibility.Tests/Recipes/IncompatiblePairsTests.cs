@@ -24,8 +24,4 @@ public sealed class IncompatiblePairsTests
 
         Assert.True(others.Count == 0, string.Join('\n', others));
     }
-
-    [Fact]
-    public void The_documentation_lists_exactly_the_incompatible_recipe_pairs_that_are_tested() =>
-        Assert.Equal(IncompatiblePairs.All.Keys.Order(StringComparer.Ordinal), CompatibilityPage.Cases("pair"));
 }

@@ -1,9 +1,9 @@
 using Coordination.Server;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-[Trait("Category", "Gate")]
-public sealed class ReleasedClientTests
+public abstract class ReleasedClientTests(string release)
 {
     private static readonly string[] Names = ["orders", "orders/7", "file/block-0000000000", "a/../b", "a//b/", "100%", "tab\t\U0001F600"];
 
@@ -17,8 +17,8 @@ public sealed class ReleasedClientTests
     public async Task Previous_and_current_client_versions_exclude_each_other_on_every_lock_type(ContenderNaming naming, bool releasedHolds)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var holder = new VersionedLocks(releasedHolds, server.ConnectionString, naming);
-        await using var other = new VersionedLocks(!releasedHolds, server.ConnectionString, naming);
+        await using var holder = new VersionedLocks(releasedHolds ? release : null, server.ConnectionString, naming);
+        await using var other = new VersionedLocks(releasedHolds ? null : release, server.ConnectionString, naming);
 
         await Task.WhenAll(Conflicts.Index().SelectMany(conflict => Names.Index().Select(async name =>
         {
@@ -33,8 +33,8 @@ public sealed class ReleasedClientTests
     public async Task A_lock_is_unaffected_by_a_lock_that_the_previous_client_version_holds_on_a_child_path()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var released = new VersionedLocks(released: true, server.ConnectionString, ContenderNaming.Curator);
-        await using var current = new VersionedLocks(released: false, server.ConnectionString, ContenderNaming.Curator);
+        await using var released = new VersionedLocks(release, server.ConnectionString, ContenderNaming.Curator);
+        await using var current = new VersionedLocks(release: null, server.ConnectionString, ContenderNaming.Curator);
         IAsyncDisposable? file = await released.TryAcquireAsync("Lock", "file");
         Assert.NotNull(file);
         Assert.NotNull(await released.TryAcquireAsync("Lock", "file/block-0000000001"));
@@ -46,4 +46,11 @@ public sealed class ReleasedClientTests
         Assert.Null(await current.TryAcquireAsync("Lock", "file/block-0000000001"));
         Assert.Null(await released.TryAcquireAsync("Lock", "file"));
     }
+
+    [Trait("Category", "Gate")]
+    public sealed class LatestRelease() : ReleasedClientTests(ReleasedFiles.Latest);
+
+    public sealed class FirstRelease() : ReleasedClientTests("0.1.0");
+
+    public sealed class SecondRelease() : ReleasedClientTests("0.1.1");
 }

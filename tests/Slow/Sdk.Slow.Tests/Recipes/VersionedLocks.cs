@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.Loader;
 using Coordination.Testing;
@@ -5,19 +6,20 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Acquires locks with either the current SDK or the SDK of release 0.1.0, which eng/build-release.sh builds.</summary>
+/// <summary>Acquires locks with either the current SDK or the SDK of a release, which eng/build-release.sh builds.</summary>
 internal sealed class VersionedLocks : IAsyncDisposable
 {
-    private static readonly ReleaseContext Release = new();
+    private static readonly ConcurrentDictionary<string, ReleaseContext> Releases = new(StringComparer.Ordinal);
 
     private readonly Assembly _recipes;
     private readonly ServiceProvider _services;
 
-    public VersionedLocks(bool released, string connectionString, ContenderNaming naming)
+    /// <param name="release">The released version, or null for the current SDK.</param>
+    public VersionedLocks(string? release, string connectionString, ContenderNaming naming)
     {
-        AssemblyLoadContext context = released ? Release : AssemblyLoadContext.Default;
+        AssemblyLoadContext context = release is null ? AssemblyLoadContext.Default : Releases.GetOrAdd(release, static version => new(version));
         _recipes = context.LoadFromAssemblyName(new("Coordination.Recipes"));
-        Assert.Equal(released, _recipes != typeof(IDistributedLock).Assembly);
+        Assert.Equal(release is not null, _recipes != typeof(IDistributedLock).Assembly);
         var services = new ServiceCollection();
         object builder = context.LoadFromAssemblyName(new("Coordination.Client"))
             .GetType(typeof(CoordinationServiceCollectionExtensions).FullName!)!
@@ -51,16 +53,16 @@ internal sealed class VersionedLocks : IAsyncDisposable
 
     private Type Own(Type current) => _recipes.GetType(current.FullName!, throwOnError: true)!;
 
-    private sealed class ReleaseContext : AssemblyLoadContext
+    private sealed class ReleaseContext(string version) : AssemblyLoadContext
     {
-        private static readonly string Folder = Path.GetFullPath(ReleasedFiles.PathOf("..", "..", "artifacts", "release", "0.1.0", "Recipes"));
+        private string Folder => RepositoryRoot.Combine("artifacts", "release", version, "Recipes");
 
         protected override Assembly? Load(AssemblyName assemblyName)
         {
             if (!assemblyName.Name!.StartsWith("Coordination.", StringComparison.Ordinal))
                 return null;
 
-            Assert.True(Directory.Exists(Folder), $"{Folder} does not exist. Run eng/build-release.sh.");
+            Assert.True(Directory.Exists(Folder), $"{Folder} does not exist. Run eng/build-release.sh {version}.");
             return LoadFromAssemblyPath(Path.Combine(Folder, $"{assemblyName.Name}.dll"));
         }
     }
