@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Recipes;
 
 namespace Coordination.Cli;
 
@@ -13,35 +14,31 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     private ConnectionContext? _settings;
     private ConnectionContext? _withSecrets;
     private CoordinationClient? _client;
+    private Connection? _withoutChroot;
 
     /// <summary>The settings that were given on the command line, before the environment and the saved context are merged in.</summary>
     public ConnectionRequest Request => request;
 
-    /// <summary>Returns the combined settings, without reading secret files or prompting.</summary>
+    /// <summary>The name of the application in whose chroot the command runs, or null.</summary>
+    public string? Application => request.App ?? terminal.Variable("COORDINATION_APP")?.Trim();
+
+    /// <summary>Returns the combined settings. It reads secrets and connects only to look up the root of <see cref="Application"/>.</summary>
     public async Task<ConnectionContext> GetSettingsAsync(CancellationToken cancellationToken)
     {
         if (_settings is not null)
             return _settings;
 
-        var store = new ContextStore(terminal);
-        ConnectionContext environment = ConnectionOptions.FromEnvironment(terminal);
-        if (request.Context is { } chosen)
-        {
-            // With --context, use the environment only for missing passwords. Its other variables may describe a different ensemble.
-            var secrets = new ConnectionContext
-            {
-                Password = environment.Password,
-                PasswordFile = environment.PasswordFile,
-                TlsKeyPassword = environment.TlsKeyPassword,
-                TlsKeyPasswordFile = environment.TlsKeyPasswordFile,
-            };
-            return _settings = request.Flags.Over(await store.ReadAsync(chosen, cancellationToken)).Over(secrets);
-        }
+        _settings = await MergeSettingsAsync(cancellationToken);
+        if (Application is { } name)
+            await EnterApplicationAsync(name, cancellationToken);
+        return _settings;
+    }
 
-        // If a server was specified, ignore the default context, so that the context's credentials are not sent to that server.
-        ConnectionContext given = request.Flags.Over(environment);
-        string? name = terminal.Variable("COORDINATION_CONTEXT")?.Trim() ?? (given.Server is null ? store.Current : null);
-        return _settings = name is null ? given : given.Over(await store.ReadAsync(name, cancellationToken));
+    /// <summary>Returns a connected client that takes server paths. This object owns it.</summary>
+    public async Task<CoordinationClient> ConnectWithoutChrootAsync(CancellationToken cancellationToken)
+    {
+        ConnectionContext settings = await GetSecretsAsync(cancellationToken);
+        return await (settings.HasChroot ? WithoutChroot(settings) : this).ConnectAsync(null, cancellationToken);
     }
 
     /// <summary>Returns new client options with the servers, TLS and credentials. It may prompt for the password, once.</summary>
@@ -143,7 +140,64 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             : throw CliException.Usage("The password is empty.");
     }
 
-    public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public async ValueTask DisposeAsync()
+    {
+        if (_client is not null)
+            await _client.DisposeAsync();
+        if (_withoutChroot is not null)
+            await _withoutChroot.DisposeAsync();
+    }
+
+    private async Task<ConnectionContext> MergeSettingsAsync(CancellationToken cancellationToken)
+    {
+        var store = new ContextStore(terminal);
+        ConnectionContext environment = ConnectionOptions.FromEnvironment(terminal);
+        if (request.Context is { } chosen)
+        {
+            // With --context, use the environment only for missing passwords. Its other variables may describe a different ensemble.
+            var secrets = new ConnectionContext
+            {
+                Password = environment.Password,
+                PasswordFile = environment.PasswordFile,
+                TlsKeyPassword = environment.TlsKeyPassword,
+                TlsKeyPasswordFile = environment.TlsKeyPasswordFile,
+            };
+            return request.Flags.Over(await store.ReadAsync(chosen, cancellationToken)).Over(secrets);
+        }
+
+        // If a server was specified, ignore the default context, so that the context's credentials are not sent to that server.
+        ConnectionContext given = request.Flags.Over(environment);
+        string? name = terminal.Variable("COORDINATION_CONTEXT")?.Trim() ?? (given.Server is null ? store.Current : null);
+        return name is null ? given : given.Over(await store.ReadAsync(name, cancellationToken));
+    }
+
+    private async Task EnterApplicationAsync(string name, CancellationToken cancellationToken)
+    {
+        ConnectionContext settings = _settings!;
+        ConnectionContext secrets;
+        try
+        {
+            secrets = await GetSecretsAsync(cancellationToken);
+        }
+        finally
+        {
+            // If the lookup fails, a later call must not find settings that lack the chroot.
+            (_settings, _withSecrets) = (null, null);
+        }
+
+        CoordinationClient client = await WithoutChroot(secrets).ConnectAsync(null, cancellationToken);
+        await client.SyncAsync(ApplicationRegistry.RegistryPath, cancellationToken);
+        RegisteredApplication application = await ApplicationRegistry.FindAsync(client, name, cancellationToken)
+            ?? throw new CliException(ExitCodes.NotFound, $"The application '{name}' does not exist. Run 'coordination app list' to see the names.");
+        string server = settings.Hosts + application.Root.Value;
+        (_settings, _withSecrets) = (settings with { Server = server }, secrets with { Server = server });
+    }
+
+    private Connection WithoutChroot(ConnectionContext secrets)
+    {
+        ConnectionContext settings = secrets with { Server = secrets.Hosts };
+        return _withoutChroot ??= new(request, terminal, output) { _settings = settings, _withSecrets = settings };
+    }
 
     /// <summary>
     /// Waits for the first failed connection attempt, and then describes a TLS mismatch or returns null. If the TLS options are wrong for
@@ -182,10 +236,10 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
     private async Task<ConnectionContext> GetSecretsAsync(CancellationToken cancellationToken)
     {
+        ConnectionContext settings = await GetSettingsAsync(cancellationToken);
         if (_withSecrets is not null)
             return _withSecrets;
 
-        ConnectionContext settings = await GetSettingsAsync(cancellationToken);
         ClientSettings.Validate(settings);
         if (settings is { TlsKeyPassword: null, TlsKeyPasswordFile: { } keyFile })
             settings = settings with { TlsKeyPassword = await ReadSecretAsync(terminal, keyFile, cancellationToken) };

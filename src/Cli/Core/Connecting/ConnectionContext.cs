@@ -50,6 +50,13 @@ internal sealed record ConnectionContext
     [JsonIgnore]
     public int RequestLimit => MaxRequestSize ?? DefaultRequestLimit;
 
+    /// <summary>The connection string without its chroot.</summary>
+    [JsonIgnore]
+    public string Hosts => string.IsNullOrWhiteSpace(Server) ? Connection.DefaultServer : Server.Split('/')[0];
+
+    [JsonIgnore]
+    public bool HasChroot => ToServerPath(ZnodePath.Root) != "/";
+
     private static int DefaultRequestLimit { get; } = new CoordinationOptions().MaxRequestSize;
 
     /// <summary>Returns the path as the servers see it, with the chroot of the connection string.</summary>

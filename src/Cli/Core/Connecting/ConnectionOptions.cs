@@ -5,7 +5,8 @@ namespace Coordination.Cli;
 /// <summary>The connection settings from the command line and the environment.</summary>
 /// <param name="Flags">The settings on the command line.</param>
 /// <param name="Context">The value of <c>--context</c>.</param>
-internal sealed record ConnectionRequest(ConnectionContext Flags, string? Context);
+/// <param name="App">The value of <c>--app</c>.</param>
+internal sealed record ConnectionRequest(ConnectionContext Flags, string? Context, string? App = null);
 
 /// <summary>The global connection options. Each has a matching environment variable, such as <c>COORDINATION_TLS_CA</c>.</summary>
 internal sealed class ConnectionOptions
@@ -21,6 +22,7 @@ internal sealed class ConnectionOptions
     [
         Text("--server", "hosts", "The servers and an optional chroot, such as zk1:2181,zk2:2181/app. The default is 127.0.0.1:2181.", "-s"),
         Text("--context", "name|file", "The saved context or context file to connect with."),
+        Text("--app", "name", "The application in whose root the command runs. See 'coordination app'."),
         Text("--admin", "urls", "The AdminServer URLs, separated by commas."),
         Text("--user", "name", "The user. The password comes from --password-file, COORDINATION_PASSWORD or a prompt."),
         Text("--password-file", "file", "A file that contains the user's password."),
@@ -35,7 +37,7 @@ internal sealed class ConnectionOptions
         Text("--max-request-size", "bytes", "The servers' jute.maxbuffer, if you raised it."),
     ];
 
-    public IEnumerable<Option> All => [.. _values[..7], _tls, .. _values[7..]];
+    public IEnumerable<Option> All => [.. _values[..8], _tls, .. _values[8..]];
 
     public static ConnectionContext FromEnvironment(Terminal terminal)
     {
@@ -56,7 +58,8 @@ internal sealed class ConnectionOptions
 
     public ConnectionRequest Read(ParseResult parsed, Terminal terminal)
     {
-        return new(Build(Value, terminal) with { Tls = parsed.GetResult(_tls) is { Implicit: false } ? true : null }, Value("--context"));
+        ConnectionContext flags = Build(Value, terminal) with { Tls = parsed.GetResult(_tls) is { Implicit: false } ? true : null };
+        return new(flags, Value("--context"), Value("--app"));
 
         // Reject an empty value, so that an unset shell variable does not silently select the default server.
         string? Value(string name) => parsed.GetValue(_values.First(option => option.Name == name))?.Trim() switch
