@@ -3,6 +3,7 @@
   href: README.md
 - name: Getting started
   href: getting-started.md
+- href: production.md
 - name: SDK
   items:
     - href: sdk/client.md

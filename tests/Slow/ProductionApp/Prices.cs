@@ -1,0 +1,6 @@
+namespace Coordination.ProductionApp;
+
+internal sealed class Prices
+{
+    public int Vat { get; set; }
+}

@@ -1,0 +1,39 @@
+// Uses every recipe. It takes its name from --name, and its connection from the files in its folder.
+using Coordination.Client;
+using Coordination.ProductionApp;
+using Coordination.Recipes;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.Caching.Hybrid;
+using Microsoft.Extensions.Options;
+
+WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
+string name = builder.Environment.ApplicationName = builder.Configuration["name"]!;
+builder.AddCoordination()
+    .AddConfiguration("/config")
+    .AddLiveOptions<Prices>("Prices")
+    .AddElectedService<Leader>("/leaders/main")
+    .AddScheduledJob("cleanup", TimeSpan.FromSeconds(2), static (_, _) => Task.CompletedTask)
+    .AddServiceDiscovery()
+    .AddServiceRegistration(name, static options => (options.Address, options.DrainDelay) = ("127.0.0.1", TimeSpan.Zero))
+    .AddCacheInvalidation("/cache")
+    .PersistDataProtectionKeys()
+    .AddHealthCheck()
+    .AddScheduledJobsHealthCheck();
+builder.Services.AddDataProtection().SetApplicationName(name);
+builder.Services.AddHttpClient("services").AddServiceDiscovery();
+
+WebApplication app = builder.Build();
+app.MapHealthChecks("/health");
+app.MapGet("/name", () => name);
+app.MapGet("/session", static (ICoordinationClient client) => client.Session.Id);
+app.MapGet("/vat", static (IOptionsMonitor<Prices> prices) => prices.CurrentValue.Vat);
+app.MapGet("/call/{service}", static (string service, IHttpClientFactory clients, CancellationToken ct) =>
+    clients.CreateClient("services").GetStringAsync($"http://{service}/name", ct));
+app.MapGet("/pay/{id:int}", static async (int id, ICoordinationClient client, CancellationToken ct) =>
+    (await client.CreateOrSetAsync($"/payments/{id}", "paid", ct)).Version).RequireLock("payments/{id}");
+app.MapGet("/protect/{text}", static (string text, IDataProtectionProvider keys) => keys.CreateProtector("test").Protect(text));
+app.MapGet("/cache/{key}/{fresh}", static (string key, string fresh, HybridCache cache, CancellationToken ct) =>
+    cache.GetOrCreateAsync(key, _ => ValueTask.FromResult(fresh), cancellationToken: ct));
+app.MapGet("/remove/{key}", static (string key, HybridCache cache, CancellationToken ct) => cache.RemoveAsync(key, ct));
+app.MapGet("/recipes", RecipeTour.RunAsync);
+await app.RunAsync();
