@@ -30,6 +30,9 @@ internal sealed class ConnectionAtStart(IServiceProvider services, string option
 
     private async Task WaitAsync(bool inProcess, CancellationToken cancellationToken)
     {
+        if (BuildTool.Current is not null)
+            return;
+
         CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(optionsName);
         if (options.WaitForConnectionAtStart && inProcess == (options.ConnectionString.Length == 0))
             await CoordinationBuilder.ClientOf(services, key).ConnectAsync(cancellationToken);

@@ -5,16 +5,35 @@ namespace Coordination.Client;
 /// <summary>
 /// Reports the state of one client and whether a quorum responds, because a server that has lost its quorum keeps its connections for a
 /// while. The check connects a client that has not been used yet. <see cref="QuorumChecker"/> limits the load that frequent or concurrent
-/// checks put on the ensemble.
+/// checks put on the ensemble. Every reported <see cref="HealthProblem"/> degrades the result.
 /// </summary>
 internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHealthCheck
 {
     private const int MaxConnections = 3;
+    private const int MaxProblems = 10;
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        if (BuildTool.Current is { } tool)
+            return HealthCheckResult.Degraded($"The client does not connect during {tool.Name}.");
+
+        HealthCheckResult connection = await CheckConnectionAsync(context, cancellationToken);
+        string[] problems = HealthProblem.Of(client);
+        if (problems.Length == 0)
+            return connection;
+
+        string more = problems.Length > MaxProblems ? $" Problems not shown: {problems.Length - MaxProblems}." : "";
+        return new(
+            connection.Status == HealthStatus.Healthy ? HealthStatus.Degraded : connection.Status,
+            $"{connection.Description} {string.Join(' ', problems.Take(MaxProblems))}{more}",
+            connection.Exception,
+            connection.Data);
+    }
+
+    private async Task<HealthCheckResult> CheckConnectionAsync(HealthCheckContext context, CancellationToken cancellationToken)
     {
         if (client.State == SessionState.Connecting)
         {

@@ -46,6 +46,9 @@ internal static partial class RecipeLog
         + "do not share it, so use one spelling everywhere. This warning is logged once.")]
     public static partial void ExtraSlashInName(this ILogger logger, ZnodePath path, ZnodePath plainPath);
 
+    [LoggerMessage(3010, LogLevel.Warning, "{Subject} failed. Retrying until it succeeds.")]
+    public static partial void BackgroundWorkFailed(this ILogger logger, string subject, Exception exception);
+
     [LoggerMessage(3100, LogLevel.Information, "Became the leader of {Path} as {ParticipantId} with fencing token {FencingToken}.")]
     public static partial void TermBegan(this ILogger logger, ZnodePath path, string participantId, long fencingToken);
 

@@ -24,6 +24,9 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     public NameMapper Names { get; } = new(Logger);
 
+    /// <summary>Creates a loop that logs its failures with the general event.</summary>
+    public BackgroundLoop Loop(string subject) => new(Client, Time, subject, error => Logger.BackgroundWorkFailed(subject, error));
+
     /// <summary>Returns a context whose lock znodes store the given application name, or the entry assembly's if there is none.</summary>
     public RecipeContext ForApplication(string? name) =>
         string.IsNullOrEmpty(name) ? this : this with { LockIdentity = ContenderIdentity.WithApplication(DefaultIdentity, name) };

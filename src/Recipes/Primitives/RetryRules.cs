@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Polly;
 
 namespace Coordination.Recipes;
 
@@ -13,9 +14,12 @@ internal static class RetryRules
     /// <summary>Awaits a task without throwing, for callers that ignore its outcome or handle it elsewhere.</summary>
     public const ConfigureAwaitOptions NoThrow = ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
 
+    /// <summary>Whether a call had no effect because it got no connection, or because the application's Polly pipeline rejected it.</summary>
+    public static bool IsUnavailable(Exception failure) => failure is ConnectionUnavailableException or ExecutionRejectedException;
+
     /// <summary>Whether a failure is transient, so that a wait can continue and an idempotent step can be retried.</summary>
     public static bool IsTransient(Exception failure) =>
-        failure is ConnectionUnavailableException or OutcomeUnknownException or SessionLostException
+        IsUnavailable(failure) || failure is OutcomeUnknownException or SessionLostException
             or CoordinationException { Code: ErrorCode.SessionMoved or ErrorCode.OperationTimeout or ErrorCode.ThrottledOp };
 
     /// <summary>

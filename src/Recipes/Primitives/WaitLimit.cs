@@ -118,7 +118,7 @@ internal sealed class WaitLimit : IDisposable
     /// Whether to call <see cref="PauseAsync"/> and retry after a failure. After the timeout, a request that failed for lack of a
     /// connection is not retried, because it has already waited for one.
     /// </summary>
-    public bool Retries(Exception failure) => RetryRules.IsTransient(failure) && !(HasElapsed && failure is ConnectionUnavailableException);
+    public bool Retries(Exception failure) => RetryRules.IsTransient(failure) && !(HasElapsed && RetryRules.IsUnavailable(failure));
 
     /// <summary>Pauses before a retry. If the call later runs out of time, the failure is reported as the inner exception.</summary>
     public async Task PauseAsync(Exception failure, TimeProvider time, CancellationToken cancellationToken)
