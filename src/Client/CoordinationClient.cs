@@ -47,7 +47,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _loop = new(_options, time, services, _log, _metrics);
         _metrics.Show(_loop);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
-        _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, TlsSettings.Of(_options.Tls, services?.ConfigureTls));
+        _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
     }
 

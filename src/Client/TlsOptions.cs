@@ -1,7 +1,7 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// Options for TLS connections. The files are read again for every connection, so a renewed certificate does not require a restart. For
+/// Options for TLS connections. When the certificate file is renewed, the client switches to it within its session. For
 /// other TLS settings, use <c>ConfigureTls</c> on the builder.
 /// </summary>
 public sealed class TlsOptions

@@ -65,4 +65,16 @@ internal static partial class Log
 
     [LoggerMessage(16, LogLevel.Error, "SASL authentication with {Server} failed, and the client is closed: {Reason}")]
     public static partial void SaslFailed(this ILogger logger, string server, string reason);
+
+    [LoggerMessage(17, LogLevel.Information, "Now using the renewed client certificate in {File} ({Certificate})")]
+    public static partial void CertificateRenewed(this ILogger logger, string file, string certificate);
+
+    [LoggerMessage(18, LogLevel.Warning, "Cannot use the changed certificate file {File}, so the client keeps its current certificate. {Reason}")]
+    public static partial void CertificateUnusable(this ILogger logger, string file, string reason);
+
+    [LoggerMessage(
+        19,
+        LogLevel.Warning,
+        "The client does not use the embedded server, because its connection string is set in code. To use it, set ConnectionString to \"\"")]
+    public static partial void EmbeddedServerUnused(this ILogger logger);
 }

@@ -20,6 +20,9 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
 
     public long? Id { get; set; }
 
+    /// <summary>Creates the TLS options in place of the client's current ones.</summary>
+    public Func<SslClientAuthenticationOptions>? TlsOverride { get; init; }
+
     /// <summary>Requests the server's status. A failure is reported in the result instead of thrown.</summary>
     public async Task<EnsembleServer> GetStatusAsync(CancellationToken cancellationToken)
     {
@@ -77,7 +80,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
             return await ExchangeAsync(network, command, cancellationToken);
 
         await using var secure = new SslStream(network);
-        await secure.AuthenticateAsClientAsync(tls.For(address.Host), cancellationToken);
+        await secure.AuthenticateAsClientAsync(TlsOverride?.Invoke() ?? tls.For(address.Host), cancellationToken);
         _certificateExpiry =
             secure.RemoteCertificate is X509Certificate2 certificate ? new DateTimeOffset(certificate.NotAfter.ToUniversalTime()) : null;
         return await ExchangeAsync(secure, command, cancellationToken);

@@ -63,6 +63,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
     public SessionDemand Demand { get; private set; }
 
+    /// <summary>When the connection counts as dead if no response arrives.</summary>
+    public TimeSpan DeadAt => _lastReply + ReplyTimeout;
+
     private bool MayBeReadOnly => allowReadOnly && Id == 0;
 
     private TimeSpan HeartbeatInterval => HeartbeatIntervalFor(Timeout);
@@ -192,8 +195,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     public TimeSpan NextWhileConnected()
     {
         TimeSpan heartbeat = (Held && QuorumAskedAt < _lastSent ? QuorumAskedAt : _lastSent) + HeartbeatInterval;
-        TimeSpan dead = _lastReply + ReplyTimeout;
-        return heartbeat < dead ? heartbeat : dead;
+        return heartbeat < DeadAt ? heartbeat : DeadAt;
     }
 
     public bool DeadlinePassed(TimeSpan now) => Id != 0 && !_presumedLost && now >= Deadline.LostAt;

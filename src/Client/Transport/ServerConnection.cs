@@ -78,6 +78,14 @@ internal sealed class ServerConnection : IDisposable
     /// <summary>The TLS channel after its handshake, or null.</summary>
     public TlsChannel? Tls { get; set; }
 
+    /// <summary>The client certificate that was read for the TLS handshake, or null.</summary>
+    public ClientCertificate? Certificate { get; set; }
+
+    /// <summary>Whether new requests wait for another connection, which is opened when those in flight have finished.</summary>
+    public bool IsRetiring { get; set; }
+
+    public bool IsClosed { get; private set; }
+
     public ConnectionStage Stage { get; private set; }
 
     /// <summary>When the stage times out. It does not apply to <see cref="ConnectionStage.Established"/>.</summary>
@@ -227,6 +235,7 @@ internal sealed class ServerConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        IsClosed = true;
         Socket?.Dispose();
         Tls?.Dispose();
         _output.Dispose();

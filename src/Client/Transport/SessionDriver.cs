@@ -40,6 +40,7 @@ internal sealed class SessionDriver(
     private readonly IClientClock _clock = time.Clock;
     private ServerConnection? _connection;
     private bool _isNewSession;
+    private bool _isSwitching;
     private bool _isClosing;
     private bool _isCloseSent;
     private TimeSpan _closeBy;
@@ -60,7 +61,7 @@ internal sealed class SessionDriver(
 
     private TimeSpan CloseBy => time.FromPauseClock(_closeBy);
 
-    private bool CanCloseGracefully => _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
+    private bool CanCloseGracefully => _isSwitching || _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
 
     /// <summary>Runs one iteration: timers, connecting, reading and writing.</summary>
     /// <param name="demand">What callers need from the session.</param>
@@ -82,12 +83,13 @@ internal sealed class SessionDriver(
 
         now = _clock.Now;
         CheckDeadline(now);
+        StepSwitch(now);
         if (_connection is { Stage: ConnectionStage.Established } established)
             SendDue(established, now);
         if (_connection is { } writable && !writable.Flush())
             ClosedByServer(writable);
 
-        if (!IsEstablished)
+        if (!IsEstablished && !_isSwitching)
             requests.FailOverdue(connector.Failures, now);
         publisher.Deadline(session.Deadline);
         return !(_isClosing && (!CanCloseGracefully || now >= CloseBy)) && session.State != SessionState.Closed;
@@ -121,7 +123,7 @@ internal sealed class SessionDriver(
         if (IsEstablished)
             next = Durations.Min(next, session.NextWhileConnected());
         else
-            next = Durations.Min(Durations.Min(next, _connection?.StageDeadline), requests.FirstTimeout);
+            next = Durations.Min(Durations.Min(next, _connection?.StageDeadline), _isSwitching ? session.DeadAt : requests.FirstTimeout);
         if (session.Id != 0 && !session.ClosesOldSession)
             next = Durations.Min(next, session.Deadline.LostAt);
         return _isClosing ? Durations.Min(next, CloseBy) : next;
@@ -168,10 +170,33 @@ internal sealed class SessionDriver(
             Disconnect("the session is presumed lost");
     }
 
+    // Replaces a retiring connection once it is idle. The application sees no outage, and so keeps its locks under every policy, unless an
+    // attempt fails or the switch takes as long as detecting a dead connection would.
+    private void StepSwitch(TimeSpan now)
+    {
+        // A read-only session would end with its connection.
+        if (_isClosing || session.IsReadOnly)
+            _connection?.IsRetiring = false;
+        if (_connection is { IsRetiring: true } && requests.InFlight == 0)
+        {
+            _isSwitching = true;
+            SuspendRequests("the certificate was renewed");
+            session.Disconnected();
+            RedialSameServer(now);
+        }
+        else if (_isSwitching && (!connector.Failures.IsEmpty || session.ConnectionIsDead(now)))
+        {
+            _isSwitching = false;
+            log.Suspended($"{publisher.Session.Server}", "could not reconnect after the certificate was renewed", session.Id);
+            publisher.Suspended();
+        }
+    }
+
     private void DeclareLost(long id, string reason)
     {
         // Cancel the lost token first, because the logger and the meter are application code and could delay the cancellation.
         Ticket = null;
+        _isSwitching = false;
         publisher.Lost();
         log.SessionLost(id, reason);
         metrics.SessionLost();
@@ -361,6 +386,7 @@ internal sealed class SessionDriver(
     private void Establish(ServerConnection connection, TimeSpan now)
     {
         connection.Enter(ConnectionStage.Established, default);
+        _isSwitching = false;
         connector.Failures.Clear();
         Ticket = session.IsReadOnly ? null : session.ToTicket();
         if (!_isNewSession)
@@ -379,7 +405,7 @@ internal sealed class SessionDriver(
         if (session.IsReadOnly)
             connector.ReadWriteSearch.Start(connector.Servers, LeaveReadOnlyServer);
         requests.Watches.Reconnected();
-        connector.Succeeded();
+        connector.Succeeded(connection);
     }
 
     private void LeaveReadOnlyServer(IPEndPoint writable, string host)
@@ -502,7 +528,7 @@ internal sealed class SessionDriver(
 
     private void OnSaslStep(SaslStep step)
     {
-        if (_isClosing || session.State == SessionState.Closed)
+        if ((_isClosing && !_isSwitching) || session.State == SessionState.Closed)
             return;
 
         ServerConnection connection = _connection!;

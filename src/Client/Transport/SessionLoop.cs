@@ -71,6 +71,11 @@ internal sealed class SessionLoop
 
     public ConnectFailures Failures => _connector.Failures;
 
+    public TlsSettings? Tls => _connector.Tls;
+
+    /// <inheritdoc cref="CertificateRenewal.Problem"/>
+    public string? CertificateProblem => _connector.Renewal?.Problem;
+
     /// <inheritdoc cref="SessionDriver.Ticket"/>
     public SessionTicket? Ticket => _driver.Ticket;
 

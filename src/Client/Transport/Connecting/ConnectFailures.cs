@@ -6,6 +6,19 @@ internal sealed class ConnectFailures
     private const int MaxServers = 16;
 
     private readonly List<(string Server, string Reason)> _last = [];
+    private volatile string _advice = "";
+
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_last)
+                return _last.Count == 0;
+        }
+    }
+
+    /// <summary>Sets a sentence that follows the failures until they are cleared.</summary>
+    public void Advise(string advice) => _advice = " " + advice;
 
     public void Add(string server, string reason)
     {
@@ -22,6 +35,7 @@ internal sealed class ConnectFailures
     {
         lock (_last)
             _last.Clear();
+        _advice = "";
     }
 
     public string Describe()
@@ -30,7 +44,7 @@ internal sealed class ConnectFailures
         {
             return _last.Count == 0
                 ? "No connection attempt has completed yet."
-                : "Tried " + string.Join("; ", _last.Select(entry => $"{entry.Server}: {entry.Reason.TrimEnd('.')}")) + ".";
+                : "Tried " + string.Join("; ", _last.Select(entry => $"{entry.Server}: {entry.Reason.TrimEnd('.')}")) + "." + _advice;
         }
     }
 }

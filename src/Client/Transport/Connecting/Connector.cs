@@ -19,10 +19,9 @@ internal sealed class Connector
     private readonly ClientTime _time;
     private readonly ILogger _log;
     private readonly HostAddresses _hosts;
-    private readonly TlsSettings? _tls;
     private readonly LoopTimeProvider _timers;
     private readonly ReconnectPipeline _retry;
-    private readonly List<(IPEndPoint EndPoint, string Host)> _candidates = [];
+    private readonly List<(IPEndPoint EndPoint, string Host, ClientCertificate? Certificate)> _candidates = [];
     private Lookup? _lookup;
     private int _serversLeft;
     private bool _hasPassFailed;
@@ -40,10 +39,11 @@ internal sealed class Connector
     {
         (_options, _session, _inbox, _wake, _time, _log) = (options, session, inbox, wake, time, log);
         _hosts = new(services?.Resolver ?? HostResolver.Default);
-        _tls = TlsSettings.Of(options.Tls, services?.ConfigureTls);
+        Tls = TlsSettings.Of(options.Tls, services?.ConfigureTls);
+        Renewal = Tls?.Certificate is { } file ? new(Tls, file, inbox, time, log) : null;
         _timers = new(time.PauseClock, wake.Wake);
         _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock);
-        ReadWriteSearch = new(_hosts, _tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
+        ReadWriteSearch = new(_hosts, Tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
     }
 
     /// <summary>The servers to try. Set this before the I/O thread starts.</summary>
@@ -52,6 +52,10 @@ internal sealed class Connector
     public ConnectFailures Failures { get; } = new();
 
     public ReadWriteSearch ReadWriteSearch { get; }
+
+    public TlsSettings? Tls { get; }
+
+    public CertificateRenewal? Renewal { get; }
 
     /// <summary>The connection that is being opened.</summary>
     public ServerConnection? Attempt { get; private set; }
@@ -87,8 +91,8 @@ internal sealed class Connector
         {
             if (!isConnected)
                 Abandon(connecting, connecting.Failure, now);
-            else if (_tls is not null)
-                BeginTls(connecting, _tls, now);
+            else if (Tls is not null)
+                BeginTls(connecting, Tls, now);
             else
                 return TakeAttempt();
         }
@@ -113,8 +117,9 @@ internal sealed class Connector
     }
 
     /// <summary>Stops trying servers, because the session is established.</summary>
-    public void Succeeded()
+    public void Succeeded(ServerConnection connection)
     {
+        Renewal?.Connected(connection);
         _candidates.Clear();
         _isOutageLogged = false;
         _retry.PassEnded(null);
@@ -123,14 +128,26 @@ internal sealed class Connector
     /// <summary>Records why a connection could not be used, and continues with the next address.</summary>
     public void Failed(ServerConnection connection, string reason, TimeSpan now)
     {
-        Failures.Add(connection.EndPoint.ToString(), reason);
+        ClientCertificate? suspect = now < connection.StageDeadline ? connection.Certificate : null;
+        if (suspect is not null && Renewal!.IsUnproven(suspect))
+        {
+            // The server may have rejected the new certificate, so try it again with the one that worked before.
+            _candidates.Insert(0, (connection.EndPoint, connection.Host, Tls!.Certificate!.Accepted));
+        }
+        else
+        {
+            if (suspect is not null && connection is { Stage: ConnectionStage.Handshaking, Failure.Length: > 0 })
+                Failures.Advise(Renewal!.AdviceFor(suspect));
+            Failures.Add(connection.EndPoint.ToString(), reason);
+        }
+
         TryNext(now);
     }
 
     /// <summary>Connects again, starting with the address of an earlier connection.</summary>
     public void Redial(ServerConnection connection, TimeSpan now)
     {
-        _candidates.Insert(0, (connection.EndPoint, connection.Host));
+        _candidates.Insert(0, (connection.EndPoint, connection.Host, null));
         if (_retry.AwaitsResult)
             TryNext(now);
         else
@@ -141,13 +158,14 @@ internal sealed class Connector
     public void Prefer(IPEndPoint endPoint, string host)
     {
         _candidates.Clear();
-        _candidates.Add((endPoint, host));
+        _candidates.Add((endPoint, host, null));
     }
 
     public void Stop()
     {
         TakeAttempt()?.Dispose();
         _retry.Stop();
+        Renewal?.Stop();
         ReadWriteSearch.Stop();
     }
 
@@ -173,10 +191,10 @@ internal sealed class Connector
             return;
         }
 
-        while (_candidates is [var (endPoint, host), ..])
+        while (_candidates is [var (endPoint, host, certificate), ..])
         {
             _candidates.RemoveAt(0);
-            var connection = new ServerConnection(endPoint, host, _options.MaxReplySize, now + ServerTimeout);
+            var connection = new ServerConnection(endPoint, host, _options.MaxReplySize, now + ServerTimeout) { Certificate = certificate };
             if (connection.BeginConnect())
             {
                 Attempt = connection;
@@ -216,7 +234,7 @@ internal sealed class Connector
         IPAddress[] addresses = [.. _hosts.LastGood(lookup.Server.Host)];
         Random.Shared.Shuffle(addresses);
         foreach (IPAddress address in addresses)
-            _candidates.Add((new(address, lookup.Server.Port), lookup.Server.Host));
+            _candidates.Add((new(address, lookup.Server.Port), lookup.Server.Host, null));
         if (failure is not null)
             Failures.Add(lookup.Server.ToString(), failure);
         TryNext(_time.Clock.Now);
@@ -235,7 +253,8 @@ internal sealed class Connector
             string failure = "";
             try
             {
-                channel = TlsChannel.Open(connection.Socket, settings.For(connection.Host), _wake.Wake);
+                connection.Certificate ??= settings.Certificate?.ReadOrKeep();
+                channel = TlsChannel.Open(connection.Socket, settings.For(connection.Host, connection.Certificate), _wake.Wake);
             }
             catch (Exception e)
             {

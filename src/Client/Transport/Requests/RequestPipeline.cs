@@ -49,7 +49,7 @@ internal sealed class RequestPipeline(
     /// <summary>Writes queued requests until the connection's output buffer is full, and a heartbeat if one is due.</summary>
     public void WriteDue(ServerConnection connection, TimeSpan now)
     {
-        while (connection.HasSpace && _queued.TryDequeue(out PendingRequest? request))
+        while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryDequeue(out PendingRequest? request))
         {
             if (!request.IsAbandoned)
                 Write(connection, request, now);

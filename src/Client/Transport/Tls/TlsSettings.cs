@@ -11,26 +11,32 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthenticationOptions>? configure)
 {
+    private volatile X509Certificate2Collection? _authorities;
+
+    public CertificateFile? Certificate { get; } = options.CertificateFile is { } file ? new(file, options) : null;
+
     public static TlsSettings? Of(TlsOptions options, Action<SslClientAuthenticationOptions>? configure) =>
         options.Enabled || configure is not null ? new(options, configure) : null;
 
-    public SslClientAuthenticationOptions For(string host)
+    /// <summary>Returns the options for a probe, which uses the same certificate as the session.</summary>
+    public SslClientAuthenticationOptions For(string host) => For(host, Certificate?.Accepted ?? Certificate?.Read());
+
+    public SslClientAuthenticationOptions For(string host, ClientCertificate? certificate)
     {
         var tls = new SslClientAuthenticationOptions
         {
             TargetHost = options.ServerName ?? host,
             EnabledSslProtocols = SslProtocols.None,
             AllowRenegotiation = false,
+            ClientCertificateContext = certificate?.Context,
         };
         if (options.AuthoritiesFile is { } authorities)
             tls.CertificateChainPolicy = TrustOnly(authorities);
-        if (options.CertificateFile is { } certificate)
-            tls.ClientCertificateContext = ReadCertificate(certificate);
         configure?.Invoke(tls);
         return tls;
     }
 
-    private static X509ChainPolicy TrustOnly(string file)
+    private X509ChainPolicy TrustOnly(string file)
     {
         var policy = new X509ChainPolicy
         {
@@ -38,31 +44,22 @@ internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthentica
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        policy.CustomTrustStore.ImportFromPemFile(file);
-        return policy.CustomTrustStore.Count > 0 ? policy : throw new CryptographicException($"{file} contains no PEM certificate.");
+        policy.CustomTrustStore.AddRange(ReadAuthorities(file));
+        return policy;
     }
 
-    private SslStreamCertificateContext ReadCertificate(string file)
+    private X509Certificate2Collection ReadAuthorities(string file)
     {
-        X509Certificate2Collection all = [];
-        X509Certificate2 own;
-        if (Path.GetExtension(file).ToUpperInvariant() is ".PFX" or ".P12")
+        try
         {
-            all = X509CertificateLoader.LoadPkcs12CollectionFromFile(file, options.KeyPassword);
-            own = all.FirstOrDefault(static certificate => certificate.HasPrivateKey)
-                ?? throw new CryptographicException($"{file} contains no certificate with a private key.");
+            X509Certificate2Collection read = [];
+            read.ImportFromPemFile(file);
+            return _authorities = read.Count > 0 ? read : throw new CryptographicException($"{file} contains no PEM certificate.");
         }
-        else
+        catch (Exception) when (_authorities is { } previous)
         {
-            all.ImportFromPemFile(file);
-            using X509Certificate2 inMemory = options.KeyPassword is { } password
-                ? X509Certificate2.CreateFromEncryptedPemFile(file, password, options.KeyFile)
-                : X509Certificate2.CreateFromPemFile(file, options.KeyFile);
-
-            // Reload the key from PKCS#12, because TLS on Windows rejects an ephemeral key.
-            own = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
+            // The file can be missing or half-written while it is being replaced.
+            return previous;
         }
-
-        return SslStreamCertificateContext.Create(own, all, offline: true);
     }
 }

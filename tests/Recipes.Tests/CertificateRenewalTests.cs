@@ -1,0 +1,199 @@
+using System.Collections.Concurrent;
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class CertificateRenewalTests : IAsyncLifetime
+{
+    private const string Switched = "Now using the renewed client certificate";
+    private const string Kept = "keeps its current certificate";
+
+    private readonly TempDirectory _files = new();
+    private readonly TestAuthority _authority = new();
+    private readonly FakeLogger _log = new();
+    private readonly ConcurrentQueue<SessionState> _states = new();
+    private EmbeddedServer _server = null!;
+    private EmbeddedLink _link = null!;
+    private volatile string? _presented;
+    private Action? _onHandshake;
+
+    private string Pem => _files.Combine("orders.pem");
+
+    public async ValueTask InitializeAsync()
+    {
+        await File.WriteAllTextAsync(_files.Combine("ca.pem"), _authority.Root.ExportCertificatePem());
+        _server = await EmbeddedServer.StartAsync(new()
+        {
+            TimeProvider = new FakeTimeProvider(),
+            Configure = options =>
+            {
+                options.Tls.OnClientPort = true;
+                options.Tls.Certificate = _authority.Issue("CN=localhost", use: TestAuthority.ServerUse);
+                options.Tls.TrustedRoots.Add(_authority.Root);
+            },
+        });
+        _link = _server.OpenLink();
+        Write(Pem);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _link.DisposeAsync();
+        await _server.DisposeAsync();
+        _authority.Dispose();
+        _files.Dispose();
+    }
+
+    [Fact]
+    public async Task Renewal_under_load_fails_no_request_and_keeps_the_session_its_locks_and_its_watches()
+    {
+        await using CoordinationClient client = await ConnectAsync();
+        await using IDistributedLockHandle handle = await client.CreateLock("/lock").AcquireAsync();
+        await client.CreateAsync("/counter");
+        Task seen = client.ObserveTree("/tree").FirstAsync(static change => change.After is not null).ToTask();
+
+        string renewed = Write(Pem);
+        Task switched = LoggedAsync(Switched);
+        int[] writes = await Task.WhenAll(Enumerable.Range(0, 16).Select(async _ =>
+        {
+            int count = 0;
+            for (; !switched.IsCompleted; count++)
+                await client.SetAsync("/counter", "x");
+            return count;
+        }));
+
+        await switched;
+        Assert.Equal(renewed, _presented);
+        Assert.Equal(writes.Sum(), (await client.TryGetAsync("/counter"))!.Stat.Version);
+        Assert.True(await handle.ConfirmAsync());
+        await client.CreateAsync("/tree");
+        await seen.WaitAsync(Hang.Limit);
+        Assert.All(_states, static state => Assert.Equal(SessionState.Connected, state));
+    }
+
+    [Theory]
+    [InlineData("half-written")]
+    [InlineData("missing")]
+    [InlineData("expired")]
+    [InlineData("untrusted")]
+    public async Task An_unusable_file_is_reported_and_the_last_accepted_certificate_still_reconnects(string defect)
+    {
+        await using CoordinationClient client = await ConnectAsync();
+        (long session, string? accepted) = (client.Session.Id, _presented);
+        using var stranger = new TestAuthority("CN=Stranger");
+        if (defect == "half-written")
+            Array.ForEach([Pem, _files.Combine("ca.pem")], static file => File.WriteAllText(file, File.ReadAllText(file)[..200]));
+        else if (defect == "missing")
+            File.Delete(Pem);
+        else
+            Write(Pem, defect == "untrusted" ? stranger : null, until: defect == "expired" ? -1 : 10);
+
+        await LoggedAsync(Kept);
+        Assert.DoesNotContain(SessionState.Suspended, _states);
+        await _link.CutAsync();
+        await client.ExistsAsync("/").AsTask().WaitAsync(Hang.Limit);
+
+        Write(Pem);
+        await LoggedAsync(Switched);
+        Assert.NotEqual(accepted, _presented);
+        Assert.Equal(session, client.Session.Id);
+    }
+
+    [Fact]
+    public async Task A_certificate_for_another_identity_does_not_replace_a_working_connection()
+    {
+        await using CoordinationClient client = await ConnectAsync();
+
+        Write(Pem, subject: "CN=billing");
+
+        await LoggedAsync("CN=billing");
+        Assert.Contains(new("x509", "CN=orders"), await client.WhoAmIAsync());
+    }
+
+    [Fact]
+    public async Task A_swapped_directory_link_is_a_renewal()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Symbolic links need a privilege on Windows.");
+        File.Move(Pem, Path.Combine(Directory.CreateDirectory(_files.Combine("1")).FullName, "orders.pem"));
+        string renewed = Write(Path.Combine(Directory.CreateDirectory(_files.Combine("2")).FullName, "orders.pem"));
+        FileSystemInfo data = Directory.CreateSymbolicLink(_files.Combine("..data"), "1");
+        File.CreateSymbolicLink(Pem, "..data/orders.pem");
+        await using CoordinationClient client = await ConnectAsync();
+
+        data.Delete();
+        Directory.CreateSymbolicLink(data.FullName, "2");
+
+        await LoggedAsync(Switched);
+        Assert.Equal(renewed, _presented);
+    }
+
+    [Fact]
+    public async Task A_switch_that_cannot_reconnect_is_reported_as_an_outage()
+    {
+        await using CoordinationClient client = await ConnectAsync();
+        int handshakes = 0;
+
+        // The first handshake is the trial of the new certificate.
+        _onHandshake = () => Assert.Equal(1, Interlocked.Increment(ref handshakes));
+        Write(Pem);
+
+        await Eventually.HoldsAsync(() => _states.Contains(SessionState.Suspended), () => "The session still counts as connected.");
+        _onHandshake = null;
+        await LoggedAsync(Switched);
+    }
+
+    [Fact]
+    public async Task A_client_that_is_disposed_during_the_switch_still_closes_its_session()
+    {
+        await using CoordinationClient client = await ConnectAsync();
+        await client.CreateAsync("/here", default, new() { Kind = CreateKind.Ephemeral });
+        int handshakes = 0;
+        _onHandshake = () => (Interlocked.Increment(ref handshakes) == 2 ? client : null)?.Dispose();
+
+        Write(Pem);
+
+        await Eventually.HoldsAsync(() => _states.Contains(SessionState.Closed), () => "The client did not switch.");
+        await using CoordinationClient other = await ConnectAsync();
+        Assert.Null(await other.ExistsAsync("/here"));
+    }
+
+    private async Task<CoordinationClient> ConnectAsync()
+    {
+        CoordinationClient client = TestClient.From(
+            new()
+            {
+                ConnectionString = _link.ConnectionString,
+                Tls = new() { Enabled = true, CertificateFile = Pem, AuthoritiesFile = _files.Combine("ca.pem") },
+            },
+            new()
+            {
+                Logger = _log,
+                ConfigureTls = tls =>
+                {
+                    _presented = tls.ClientCertificateContext!.TargetCertificate.Thumbprint;
+                    _onHandshake?.Invoke();
+                },
+            });
+        await client.ConnectAsync().AsTask().WaitAsync(Hang.Limit);
+        _ = client.SessionChanges.Subscribe(change => _states.Enqueue(change.State));
+        return client;
+    }
+
+    private string Write(string file, TestAuthority? issuer = null, int until = 10, string subject = "CN=orders")
+    {
+        using X509Certificate2 certificate = (issuer ?? _authority).Issue(subject, use: TestAuthority.ClientUse, from: -2, until: until);
+        TestAuthority.WritePem(file, certificate);
+        return certificate.Thumbprint;
+    }
+
+    private Task LoggedAsync(string text) => Eventually.HoldsAsync(
+        () => _log.Collector.GetSnapshot().Any(record => record.Message.Contains(text, StringComparison.Ordinal)),
+        () => string.Join('\n', _log.Collector.GetSnapshot()));
+}
