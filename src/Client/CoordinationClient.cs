@@ -9,6 +9,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
 {
     private readonly CoordinationOptions _options;
     private readonly ICoordinationEndpoint? _endpoint;
+    private readonly CoordinationClient? _owner;
     private readonly BackgroundLogger _log;
     private readonly ClientMetrics _metrics;
     private readonly AclSelector _access;
@@ -49,6 +50,19 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
         _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
+        if (_options.SharedServicesPath is { } shared)
+        {
+            string chroot = _endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
+            Session.SharedServices = new(new(this, _access.Sharing(shared)), shared, chroot);
+        }
+    }
+
+    /// <summary>Creates a view of another client's session that has no chroot. It closes when its owner does.</summary>
+    private CoordinationClient(CoordinationClient owner, AclSelector access)
+    {
+        (_owner, _access) = (owner, access);
+        (_options, _log, _metrics, _loop) = (owner._options, owner._log, owner._metrics, owner._loop);
+        (_retry, _probe, Quorum) = (owner._retry, owner._probe, owner.Quorum);
     }
 
     /// <inheritdoc/>
@@ -56,6 +70,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
 
     /// <inheritdoc/>
     public IObservable<SessionChange> SessionChanges => _loop.Publisher.Changes;
+
+    /// <inheritdoc/>
+    public SharedServices? SharedServices => Session.SharedServices;
 
     /// <summary>Gets the number of guaranteed deletes that are still running in the background.</summary>
     public int PendingGuaranteedDeletes => _metrics.PendingDeletes;
@@ -159,6 +176,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <returns>A task that completes when the client is closed.</returns>
     public async ValueTask DisposeAsync()
     {
+        if (_owner is not null)
+            return;
+
         await LeaveContext.Now();
         if (_parts is { } parts)
             await parts.Sweeper.SweepBeforeCloseAsync();
@@ -170,11 +190,10 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <summary>Starts closing the session gracefully and returns immediately.</summary>
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+        if (_owner is not null || !TryEndCalls())
             return;
 
-        NoInlineContext.Complete(static closing => closing.Cancel(), _closing);
-        _parts?.CloseStreams();
+        SharedServices?.View.TryEndCalls();
         _loop.BeginClose();
         _metrics.Dispose();
     }
@@ -190,6 +209,16 @@ public sealed partial class CoordinationClient : ICoordinationClient
         return await (_retry is null
             ? call(parts, arguments, cancellationToken)
             : _retry.RunAsync(call, parts, arguments, cancellationToken));
+    }
+
+    private bool TryEndCalls()
+    {
+        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+            return false;
+
+        NoInlineContext.Complete(static closing => closing.Cancel(), _closing);
+        _parts?.CloseStreams();
+        return true;
     }
 
     private ValueTask<ClientComponents> OpenAsync(CancellationToken cancellationToken)
@@ -213,6 +242,12 @@ public sealed partial class CoordinationClient : ICoordinationClient
 
     private async Task<ClientComponents> OpenAsync()
     {
+        if (_owner is not null)
+        {
+            await _owner.OpenAsync(CancellationToken.None);
+            return CreateComponents(root: "");
+        }
+
         string connectionString = _options.ConnectionString;
         if (_endpoint is not null)
         {
@@ -237,8 +272,13 @@ public sealed partial class CoordinationClient : ICoordinationClient
         ServerList servers = ServerList.Parse(connectionString, Random.Shared, _options.PreferLocalServer, _options.AllowUnusualChroot);
         _endpoint?.Attach(this);
         _loop.Start(servers);
+        return CreateComponents(servers.Chroot);
+    }
+
+    private ClientComponents CreateComponents(string root)
+    {
         _parts = new(
-            servers.Chroot,
+            root,
             chroot => new(_loop, new(chroot), _access, _metrics, !_options.DisableTracing),
             _options.OperationTimeout,
             _metrics,
@@ -250,7 +290,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         Interlocked.MemoryBarrier();
         if (_disposed != 0)
             _parts.CloseStreams();
-        else if (_options.FollowEnsemble)
+        else if (_options.FollowEnsemble && _owner is null)
             FollowEnsemble();
         return _parts;
     }

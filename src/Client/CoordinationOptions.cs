@@ -98,6 +98,13 @@ public sealed class CoordinationOptions
     /// </summary>
     public DefaultAccess DefaultAccess { get; set; }
 
+    /// <summary>
+    /// Gets or sets the path under which applications with different chroots register and discover each other's services, for example
+    /// <c>/apps/:services</c>. It ignores the chroot. The default, <see langword="null"/>, keeps discovery inside the chroot.
+    /// </summary>
+    /// <remarks>It is used in addition to <c>/services</c>, by registrations and directories that do not set their own base path.</remarks>
+    public string? SharedServicesPath { get; set => field = value is "" ? null : value; }
+
     /// <summary>Gets or sets the TLS options, including the client certificate.</summary>
     public TlsOptions Tls { get; set => field = value ?? new(); } = new();
 
@@ -133,6 +140,7 @@ public sealed class CoordinationOptions
             PreferLocalServer = PreferLocalServer,
             FollowEnsemble = FollowEnsemble,
             DefaultAccess = DefaultAccess,
+            SharedServicesPath = SharedServicesPath,
             Tls = Tls.Clone(),
             Sasl = Sasl.Clone(),
             DisableTracing = DisableTracing,

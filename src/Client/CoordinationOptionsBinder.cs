@@ -46,6 +46,7 @@ internal static class CoordinationOptionsBinder
     {
         [nameof(CoordinationOptions.ConnectionString)] =
             Text with { Expected = $"one string, for example \"{ConnectionStringParser.Example}\"" },
+        [nameof(CoordinationOptions.SharedServicesPath)] = Text with { Expected = "one string, for example \"/apps/:services\"" },
         [nameof(CoordinationOptions.SessionTimeout)] = Duration,
         [nameof(CoordinationOptions.ConnectTimeout)] = Duration,
         [nameof(CoordinationOptions.OperationTimeout)] = Duration,

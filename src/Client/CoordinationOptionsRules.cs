@@ -49,6 +49,8 @@ internal static class CoordinationOptionsRules
             yield return "Tls.KeyFile is set without a certificate. Set Tls.CertificateFile, for example to 'client.pem'.";
         if (!Enum.IsDefined(options.DefaultAccess))
             yield return $"{nameof(options.DefaultAccess)} must be Everyone, Creator or CreatorAndReaders, but is {options.DefaultAccess}.";
+        if (options.SharedServicesPath is { } shared && Protocol.ZnodePath.Violation(shared) is { } reason)
+            yield return $"{nameof(options.SharedServicesPath)} '{shared}' is not a valid znode path: {reason}.";
         if (options is { Tls.Enabled: true, FollowEnsemble: true })
             yield return FollowEnsembleWithTls;
         foreach (string violation in options.Sasl.Violations())

@@ -29,6 +29,9 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>Gets the results of the latest connection attempts, or <see langword="null"/> while the client is connected.</summary>
     string? ConnectionProblem => null;
 
+    /// <summary>Gets access to <see cref="CoordinationOptions.SharedServicesPath"/>, or <see langword="null"/> if it is not set.</summary>
+    SharedServices? SharedServices => Session?.SharedServices;
+
     /// <summary>Waits until the client is connected.</summary>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns>The connected session.</returns>

@@ -60,8 +60,11 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// </summary>
     internal string Chroot { get; init; } = "";
 
+    /// <summary>Stored on the session for the same reason as <see cref="Chroot"/>.</summary>
+    internal SharedServices? SharedServices { get; set; }
+
     internal SessionInfo WithHistoryReset() =>
-        new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, Chroot = Chroot, HistoryWasReset = true };
+        new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, Chroot = Chroot, SharedServices = SharedServices, HistoryWasReset = true };
 
     /// <summary>
     /// Cancels a token source when the session is lost. Unlike a callback on <see cref="Lost"/>, which waits for a thread pool thread, the

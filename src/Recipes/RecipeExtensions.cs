@@ -29,7 +29,7 @@ public static class RecipeExtensions
     /// <summary>Registers a service instance until the returned handle is disposed.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="instance">The instance to register.</param>
-    /// <param name="basePath">The parent path of all services, or <see langword="null"/> to use <c>/services</c>.</param>
+    /// <param name="basePath">The parent path of all services, or <see langword="null"/> to use <c>/services</c> and any shared path.</param>
     /// <returns>
     /// The handle. Registration runs in the background, and <see cref="IServiceRegistration.Status"/> reports when it has completed.
     /// </returns>
@@ -37,13 +37,13 @@ public static class RecipeExtensions
     public static IServiceRegistration RegisterService(this ICoordinationClient client, ServiceInstance instance, ZnodePath? basePath = null)
     {
         ArgumentNullException.ThrowIfNull(instance);
-        return new ServiceRegistration(RecipeContext.Of(client), basePath ?? "/services", instance);
+        return ServicePaths.Register(RecipeContext.Of(client), basePath, instance);
     }
 
     /// <summary>Creates a service directory for discovering service instances.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
-    /// <param name="basePath">The parent path of all services, or <see langword="null"/> to use <c>/services</c>.</param>
+    /// <param name="basePath">The parent path of all services, or <see langword="null"/> to use <c>/services</c> and any shared path.</param>
     /// <returns>The service directory.</returns>
     public static IServiceDirectory CreateServiceDirectory(this ICoordinationClient client, ZnodePath? basePath = null) =>
-        new ServiceDirectory(RecipeContext.Of(client), basePath ?? "/services");
+        ServicePaths.OpenDirectory(RecipeContext.Of(client), basePath);
 }

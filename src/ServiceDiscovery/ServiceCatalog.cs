@@ -19,7 +19,8 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string> _names = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, ServiceWatch> _watches = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Lazy<LiveQuery> _query;
+    private readonly Dictionary<ICoordinationClient, IReadOnlyList<string>> _listed = new(ReferenceEqualityComparer.Instance);
+    private readonly Lazy<LiveQuery[]> _queries;
     private ChangeSignal _changed = new();
     private int _instanceChanges;
     private bool _isDisposed;
@@ -28,7 +29,9 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     {
         _directory = directory;
         _settings = settings;
-        _query = new(() => LiveQuery.Start(settings.BasePath, settings, () => client.ObserveChildren((ZnodePath)settings.BasePath), Update));
+        _queries = new(() => client.SharedServices is { } shared
+            ? [WatchNames(client, settings.BasePath), WatchNames(shared.Client, shared.Path)]
+            : [WatchNames(client, settings.BasePath)]);
     }
 
     /// <summary>
@@ -47,7 +50,8 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     public async ValueTask<IReadOnlyList<ServiceInstance>> GetInstancesAsync(
         string name, Action<IChangeToken> addChangeToken, CancellationToken cancellationToken)
     {
-        await _query.Value.Loaded.WaitAsync(cancellationToken);
+        foreach (LiveQuery query in _queries.Value)
+            await query.Loaded.WaitAsync(cancellationToken);
         ServiceWatch? watch;
         lock (_gate)
         {
@@ -68,7 +72,7 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     // Load the service names at startup, so that the first request does not have to wait for them.
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _ = _query.Value;
+        _ = _queries.Value;
         return Task.CompletedTask;
     }
 
@@ -85,12 +89,15 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
             _watches.Clear();
         }
 
-        if (_query.IsValueCreated)
-            _query.Value.Dispose();
+        if (_queries.IsValueCreated)
+            Array.ForEach(_queries.Value, static query => query.Dispose());
         Array.ForEach(watches, static watch => watch.Dispose());
     }
 
-    private void Update(ChildrenView view)
+    private LiveQuery WatchNames(ICoordinationClient client, ZnodePath path) =>
+        LiveQuery.Start(path.Value, _settings, () => client.ObserveChildren(path), view => Update(client, view));
+
+    private void Update(ICoordinationClient client, ChildrenView view)
     {
         if (view.Freshness == Freshness.Suspended)
             return;
@@ -98,9 +105,11 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         ServiceWatch[] obsolete;
         lock (_gate)
         {
+            _listed[client] = view.Current?.Names ?? [];
+
             // If service names differ only in case, the lowercase name sorts last and is the one used.
             _names.Clear();
-            foreach (string name in view.Current?.Names.Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>())
+            foreach (string name in _listed.Values.SelectMany(static names => names).Order(StringComparer.Ordinal))
                 _names[name] = name;
 
             obsolete = [.. _watches.Values.Where(IsObsolete)];

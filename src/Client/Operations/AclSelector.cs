@@ -20,4 +20,15 @@ internal sealed class AclSelector(DefaultAccess general, Func<ZnodePath, IReadOn
     /// <param name="wanted">The ACL that the create specifies, or null.</param>
     public IReadOnlyList<Acl> For(ZnodePath path, IReadOnlyList<Acl>? wanted) =>
         (wanted ?? choose?.Invoke(path)) is { } own ? [.. own] : _general;
+
+    /// <summary>Returns a selector with which other applications can read this one's services under a path, and add their own.</summary>
+    public AclSelector Sharing(ZnodePath shared) => new(DefaultAccess.Everyone, path =>
+    {
+        if (shared.IsAtOrBelow(path))
+            return Acl.Open;
+
+        IReadOnlyList<Acl> own = For(path, wanted: null);
+        bool isReadable = own.Any(static entry => entry.Scheme == "world" && entry.Permissions.HasFlag(Permissions.Read));
+        return isReadable || !path.IsAtOrBelow(shared) ? own : [.. own, .. Acl.ReadOnly];
+    });
 }

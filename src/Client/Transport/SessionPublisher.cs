@@ -82,6 +82,7 @@ internal sealed class SessionPublisher
         {
             Host = server.Host,
             Chroot = Chroot,
+            SharedServices = _session.SharedServices,
             HistoryWasReset = !isNew && _session.HistoryWasReset,
         };
 

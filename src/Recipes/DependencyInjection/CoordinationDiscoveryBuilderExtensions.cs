@@ -62,9 +62,9 @@ public static class CoordinationDiscoveryBuilderExtensions
         return builder;
     }
 
-    private static ServiceDirectory NewDirectory(IServiceProvider services, object? key, string name)
+    private static IServiceDirectory NewDirectory(IServiceProvider services, object? key, string name)
     {
         ServiceDirectoryOptions options = services.OptionsNamed<ServiceDirectoryOptions>(name);
-        return new(services.Recipes(key), options.BasePath);
+        return ServicePaths.OpenDirectory(services.Recipes(key), ServicePaths.Explicit(options.BasePath));
     }
 }

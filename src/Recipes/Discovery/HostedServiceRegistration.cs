@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -25,7 +24,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
     private readonly List<CancellationTokenRegistration> _hooks = [];
     private readonly CancellationTokenSource _stop = new();
     private ServiceInstance? _instance;
-    private ServiceRegistration? _registration;
+    private RegistrationPair? _registration;
     private IDisposable? _relay;
     private Task _readiness = Task.CompletedTask;
     private Task? _withdrawal;
@@ -156,7 +155,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         {
             if (_withdrawal is not null || _registration is not null)
                 return;
-            _registration = new(_context, (ZnodePath)_options.BasePath, _instance!);
+            _registration = ServicePaths.Register(_context, ServicePaths.Explicit(_options.BasePath), _instance!);
             _relay = _registration.Status.Relay(_status.Publish, static () => { });
         }
     }
@@ -164,7 +163,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
     /// <summary>Deregisters the instance until it is ready again.</summary>
     private async Task RetractAsync(InvalidOperationException reason)
     {
-        ServiceRegistration? registration;
+        RegistrationPair? registration;
         lock (_gate)
         {
             registration = _registration;
@@ -249,7 +248,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
 
         // Deregister even if the readiness loop failed.
         await _readiness.ConfigureAwait(RetryRules.NoThrow);
-        ServiceRegistration? registration;
+        RegistrationPair? registration;
         lock (_gate)
             registration = _registration;
         if (registration is not null)

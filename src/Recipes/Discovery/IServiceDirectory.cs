@@ -55,7 +55,8 @@ public sealed record ServiceSnapshot(string Service, IReadOnlyList<ServiceInstan
 public sealed class ServiceDirectoryOptions
 {
     /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
-    public string BasePath { get; set; } = "/services";
+    /// <remarks>Unless you set it, <see cref="Client.CoordinationOptions.SharedServicesPath"/> is used too.</remarks>
+    public string BasePath { get; set; } = ServicePaths.Default;
 
     internal string? Violation() =>
         ZnodePath.Violation(BasePath) is { } reason ? $"{nameof(BasePath)} '{BasePath}' is not a valid znode path: {reason}." : null;

@@ -11,7 +11,8 @@ namespace Coordination.Recipes;
 public sealed class ServiceRegistrationOptions
 {
     /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
-    public string BasePath { get; set; } = "/services";
+    /// <remarks>Unless you set it, <see cref="Client.CoordinationOptions.SharedServicesPath"/> is used too.</remarks>
+    public string BasePath { get; set; } = ServicePaths.Default;
 
     /// <summary>Gets or sets the instance ID, which must be unique for each process. The default is a new UUID.</summary>
     public string? InstanceId { get; set; }
