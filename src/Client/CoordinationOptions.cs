@@ -120,6 +120,9 @@ public sealed class CoordinationOptions
     /// <summary>Gets the credentials that the client sends on every connection before any other request.</summary>
     public IList<CoordinationCredential> Credentials { get; } = [];
 
+    /// <summary>Whether an embedded server has replaced a configured connection string.</summary>
+    internal bool WasRedirected { get; set; }
+
     /// <summary>Returns a copy, so that later changes to the options do not affect a running client.</summary>
     internal CoordinationOptions Clone()
     {

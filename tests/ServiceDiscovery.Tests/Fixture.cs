@@ -29,8 +29,10 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     public ConcurrentQueue<string> DnsLookups { get; } = new();
 
     // Port 0 is unsafe here: while a test has stopped the server, the OS could assign its port to another test's server.
-    public static async Task<Fixture> StartAsync() =>
-        new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = new FakeTimeProvider() }, Cancellation));
+    public static async Task<Fixture> StartAsync() => await StartWithAsync(configure: null);
+
+    public static async Task<Fixture> StartWithAsync(Action<CoordinationServerOptions>? configure) => new(await EmbeddedServer.StartAsync(
+        new() { Port = LoopbackPort.Free(), TimeProvider = new FakeTimeProvider(), Configure = configure }, Cancellation));
 
     /// <summary>Configures HTTP clients as the ServiceDefaults project of Aspire's templates does.</summary>
     public static void AddServiceDefaults(IServiceCollection services)

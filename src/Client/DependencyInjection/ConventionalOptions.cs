@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Client;
@@ -9,7 +8,9 @@ namespace Coordination.Client;
 /// <param name="services">The container, which may have a configuration and an embedded server.</param>
 internal sealed class ConventionalOptions(IServiceProvider services) : IConfigureOptions<CoordinationOptions>
 {
-    private const string Name = "Coordination";
+    public const string Name = "Coordination";
+    public const string EntryKey = $"ConnectionStrings:{Name}";
+    public const string SectionKey = $"{Name}:{nameof(CoordinationOptions.ConnectionString)}";
 
     /// <summary>Registers this class once, before all other options setups, so that options set in code take precedence.</summary>
     public static void AddTo(IServiceCollection services)
@@ -24,21 +25,26 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
         if (services.GetService<IConfiguration>() is not { } configuration)
             return;
 
-        CoordinationOptionsBinder.Bind(configuration.GetSection(Name), options);
-        if (CoordinationBuilder.EndpointOf(services, key: null) is not null)
-        {
-            if (!string.IsNullOrEmpty(options.ConnectionString) || !string.IsNullOrEmpty(configuration.GetConnectionString(Name)))
-                services.GetService<ILoggerFactory>()?.CreateLogger("Coordination.Client").ConnectionStringIgnored();
+        Bind(configuration.GetSection(Name), configuration, options);
+        options.ConnectionString = SettingSources.Latest(configuration, EntryKey, SectionKey) ?? options.ConnectionString;
 
-            // The client connects to the embedded server instead of the configured servers, so clear the settings meant for those servers.
-            options.ConnectionString = "";
-            options.Tls = new();
-            options.Sasl = new();
-            options.FollowEnsemble = false;
-        }
-        else if (configuration.GetConnectionString(Name) is { Length: > 0 } connectionString)
-        {
-            options.ConnectionString = connectionString;
-        }
+        if (CoordinationBuilder.EndpointOf(services, key: null) is null)
+            return;
+
+        // Clear the settings meant for the configured servers now, so that code can still supply those that the embedded server needs.
+        options.WasRedirected = options.ConnectionString.Length > 0;
+        options.ConnectionString = "";
+        options.Tls = new();
+        options.Sasl = new();
+        options.FollowEnsemble = false;
     }
+
+    /// <summary>Binds a section of the host's configuration, and locates the TLS files that it names.</summary>
+    public static void Bind(IConfigurationSection section, IConfiguration? configuration, CoordinationOptions options)
+    {
+        CoordinationOptionsBinder.Bind(section, options);
+        TlsFileLocator.SearchBesideSettings(options.Tls, configuration, section.Path);
+    }
+
+    public static bool IsName(string name) => name.Equals(Name, StringComparison.OrdinalIgnoreCase);
 }

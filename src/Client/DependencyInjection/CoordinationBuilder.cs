@@ -7,7 +7,7 @@ using Polly;
 namespace Coordination.Client;
 
 /// <summary>The callbacks of one client, which cannot be set from configuration.</summary>
-internal sealed class CoordinationHooks
+internal sealed record CoordinationHooks
 {
     public Action<ResiliencePipelineBuilder>? ConfigureRetry { get; set; }
 

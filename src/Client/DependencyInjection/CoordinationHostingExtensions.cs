@@ -8,8 +8,8 @@ namespace Microsoft.Extensions.Hosting;
 public sealed class CoordinationClientSettings
 {
     /// <summary>
-    /// Gets or sets the servers and an optional chroot. <c>ConnectionStrings:&lt;name&gt;</c> takes precedence over the value in the
-    /// section, and a value set in code takes precedence over both.
+    /// Gets or sets the servers and an optional chroot. Of <c>ConnectionStrings:&lt;name&gt;</c> and the value in the section, the one
+    /// from the later configuration source is used. A value set in code takes precedence over both.
     /// </summary>
     public string? ConnectionString { get; set; }
 
@@ -63,7 +63,11 @@ public static class CoordinationHostingExtensions
         IConfigurationSection section = builder.Configuration.GetSection($"Coordination:{name}");
         var settings = new CoordinationClientSettings();
         section.Bind(settings);
-        settings.ConnectionString = builder.Configuration.GetConnectionString(name) ?? settings.ConnectionString;
+
+        // ConnectionStrings:Coordination belongs with the Coordination section, whichever method reads it.
+        IConfigurationSection[] sections = ConventionalOptions.IsName(name) ? [section, builder.Configuration.GetSection(name)] : [section];
+        settings.ConnectionString = SettingSources.Latest(
+            builder.Configuration, [$"ConnectionStrings:{name}", .. sections.Select(static each => $"{each.Path}:ConnectionString")]);
         configure?.Invoke(settings);
         if (string.IsNullOrEmpty(settings.ConnectionString))
         {
@@ -73,7 +77,8 @@ public static class CoordinationHostingExtensions
 
         ICoordinationBuilder client = register(builder.Services, name, options =>
         {
-            CoordinationOptionsBinder.Bind(section, options);
+            foreach (IConfigurationSection each in Enumerable.Reverse(sections))
+                ConventionalOptions.Bind(each, builder.Configuration, options);
             options.ConnectionString = settings.ConnectionString;
             options.DisableTracing = settings.DisableTracing;
             options.DisableMetrics = settings.DisableMetrics;

@@ -17,9 +17,9 @@ public static class CoordinationServiceCollectionExtensions
 {
     /// <summary>Registers a client that takes its settings from the application's configuration, or connects to an embedded server.</summary>
     /// <remarks>
-    /// Options are bound from the <c>Coordination</c> section. <c>ConnectionStrings:Coordination</c> takes precedence over the section's
-    /// connection string. If an in-process server is registered as <see cref="ICoordinationEndpoint"/>, the client connects to it and ignores
-    /// the configured connection string, <c>Tls</c> and <c>FollowEnsemble</c>.
+    /// Options are bound from the <c>Coordination</c> section. Of <c>ConnectionStrings:Coordination</c> and the section's connection string,
+    /// the one from the later configuration source is used. If an in-process server is registered as <see cref="ICoordinationEndpoint"/>,
+    /// the client connects to it and ignores the settings that are meant for the configured servers.
     /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <returns>A builder for adding recipes, health checks and callbacks to the client.</returns>
@@ -89,7 +89,16 @@ public static class CoordinationServiceCollectionExtensions
 
     private static void BindSection(OptionsBuilder<CoordinationOptions> options, IConfigurationSection section)
     {
-        options.Configure(o => CoordinationOptionsBinder.Bind(section, o));
+        bool isConventional = options.Name.Length == 0 && ConventionalOptions.IsName(section.Path);
+        options.Configure<IServiceProvider>((o, services) =>
+        {
+            IConfiguration? host = services.GetService<IConfiguration>();
+            ConventionalOptions.Bind(section, host, o);
+
+            // The section can belong to another configuration than the host's, and code can have set the address already.
+            if (isConventional && host is not null && o.ConnectionString == (host[ConventionalOptions.SectionKey] ?? ""))
+                o.ConnectionString = SettingSources.Latest(host, ConventionalOptions.SectionKey, ConventionalOptions.EntryKey) ?? "";
+        });
         options.Services.AddSingleton<IOptionsChangeTokenSource<CoordinationOptions>>(
             new ConfigurationChangeTokenSource<CoordinationOptions>(options.Name, section));
     }
@@ -105,6 +114,9 @@ public static class CoordinationServiceCollectionExtensions
         if (services.Any(service => service.ServiceType == typeof(CoordinationClient) && Equals(service.ServiceKey, key)))
             return builder;
 
+        services.AddSingleton(builder);
+        options.PostConfigure<IServiceProvider>((o, s) => new EmbeddedServerRules(s, builder).Apply(o));
+        options.PostConfigure<IServiceProvider>(static (o, s) => TlsFileLocator.SearchContentRoot(o.Tls, s));
         options.ValidateOnStart();
         services.AddMetrics();
         services.AddSingleton<IValidateOptions<CoordinationOptions>>(s => new CoordinationOptionsValidator(builder.OptionsName, s, key));
@@ -127,6 +139,7 @@ public static class CoordinationServiceCollectionExtensions
     {
         CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(builder.OptionsName);
         CoordinationHooks hooks = services.GetRequiredService<IOptionsMonitor<CoordinationHooks>>().Get(builder.OptionsName);
+        hooks = new EmbeddedServerRules(services, builder).Apply(hooks, options);
         return new(options, new()
         {
             Logger = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Client"),

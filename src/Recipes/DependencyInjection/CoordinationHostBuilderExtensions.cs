@@ -8,8 +8,8 @@ public static class CoordinationHostBuilderExtensions
 {
     /// <summary>Registers the client and <see cref="Coordination.Recipes.IDistributedLockProvider"/>.</summary>
     /// <remarks>
-    /// The client connects to the embedded server if one is registered. Otherwise it uses <c>ConnectionStrings:Coordination</c> or, if that
-    /// is not set, <c>Coordination:ConnectionString</c>. Its other options are bound from the <c>Coordination</c> section.
+    /// The client connects to the embedded server if one is registered. Otherwise it uses <c>ConnectionStrings:Coordination</c> or
+    /// <c>Coordination:ConnectionString</c>, whichever the later source sets. Its other options are bound from the <c>Coordination</c> section.
     /// </remarks>
     /// <param name="builder">The host application builder.</param>
     /// <returns>A builder for adding configuration, recipes, health checks and callbacks to the client.</returns>
@@ -21,8 +21,8 @@ public static class CoordinationHostBuilderExtensions
 
     /// <summary>Registers the client for a connection string, and <see cref="Coordination.Recipes.IDistributedLockProvider"/>.</summary>
     /// <remarks>
-    /// The other options are bound from the <c>Coordination</c> section. The connection string takes precedence over a configured one and
-    /// over an embedded server.
+    /// The other options are bound from the <c>Coordination</c> section. The connection string takes precedence over a configured one. An
+    /// embedded server replaces it only if it is a value from the host's configuration.
     /// </remarks>
     /// <param name="builder">The host application builder.</param>
     /// <param name="connectionString">The servers and an optional chroot, such as <c>zk1:2181,zk2:2181/shop</c>.</param>

@@ -52,6 +52,8 @@ public sealed class EmbeddedServer : IAsyncDisposable
     /// </summary>
     public Task<Exception> Faulted => _host.Faulted;
 
+    internal bool Authenticates => _options.Authenticates();
+
     /// <summary>Starts a server and waits until it serves clients.</summary>
     /// <param name="options">The options, or null for the defaults: a free port and a temporary directory.</param>
     /// <param name="cancellationToken">Cancels the start.</param>

@@ -48,6 +48,14 @@ public sealed class EmbeddedServerOptions
     /// <value>A callback that receives the server's options, or null. Default: null.</value>
     public Action<CoordinationServerOptions>? Configure { get; set; }
 
+    internal bool Authenticates()
+    {
+        CoordinationServerOptions server = ToServerOptions(DataDirectory ?? Path.GetTempPath(), Port);
+        bool hasSasl = server.Security is { SaslEnabled: true } or { SaslUsers.Count: > 0 } or { Kerberos.Keytab: not null };
+        bool hasOwnRules = server.Security is { EnforceAuthentication: true } or { DigestEnabled: false };
+        return server.Tls.OnClientPort || hasSasl || hasOwnRules;
+    }
+
     internal CoordinationServerOptions ToServerOptions(string dataDirectory, int port)
     {
         CoordinationServerOptions options = new()

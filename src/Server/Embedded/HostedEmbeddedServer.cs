@@ -15,14 +15,18 @@ namespace Coordination.Server.Embedded;
 /// </summary>
 internal sealed class HostedEmbeddedServer(
     IOptions<EmbeddedServerOptions> options, ILoggerFactory loggers, IHostApplicationLifetime lifetime, IMeterFactory? meters = null)
-    : IHostedLifecycleService, ICoordinationEndpoint, IAsyncDisposable, IDisposable
+    : IHostedLifecycleService, IEmbeddedEndpoint, IAsyncDisposable, IDisposable
 {
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConditionalWeakTable<IAsyncDisposable, object> _clients = [];
+    private readonly Lazy<bool> _authenticates = new(() => options.Value.Authenticates());
     private EmbeddedServer? _server;
     private int _isStarted;
 
     public EmbeddedServer? Server => _server;
+
+    /// <inheritdoc/>
+    public bool Authenticates => _authenticates.Value;
 
     /// <inheritdoc/>
     public Task Ready => _ready.Task;

@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Client;
+
+/// <summary>Finds the configuration source that supplied a setting.</summary>
+internal static class SettingSources
+{
+    /// <summary>Reads a setting that has several keys. The latest source wins, and within one source, the first key.</summary>
+    /// <returns>Null if all keys are empty.</returns>
+    public static string? Latest(IConfiguration configuration, params string[] keys)
+    {
+        List<IConfigurationProvider> providers = [.. ProvidersOf(configuration)];
+        string? latest = keys.Where(key => !string.IsNullOrEmpty(configuration[key]))
+            .MaxBy(key => providers.FindLastIndex(provider => provider.TryGet(key, out _)));
+        return latest is null ? null : configuration[latest];
+    }
+
+    /// <summary>Returns the folder of the settings file that supplied a key, or null if another kind of source did.</summary>
+    public static string? FolderOf(IConfiguration? configuration, string key)
+    {
+        IConfigurationProvider? supplier = ProvidersOf(configuration).LastOrDefault(provider => provider.TryGet(key, out _));
+        return supplier is FileConfigurationProvider { Source: { FileProvider: { } files, Path: { } path } }
+            ? Path.GetDirectoryName(files.GetFileInfo(path).PhysicalPath)
+            : null;
+    }
+
+    private static IEnumerable<IConfigurationProvider> ProvidersOf(IConfiguration? configuration) =>
+        (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider =>
+            provider is ChainedConfigurationProvider { Configuration: IConfigurationRoot inner } ? ProvidersOf(inner) : [provider]) ?? [];
+}

@@ -1,0 +1,8 @@
+namespace Coordination.Protocol;
+
+/// <summary>An embedded server, which takes the place of the servers in a host's configuration.</summary>
+internal interface IEmbeddedEndpoint : ICoordinationEndpoint
+{
+    /// <summary>Whether the server was set up for TLS or authentication. If not, its clients ignore their settings for those.</summary>
+    bool Authenticates { get; }
+}
