@@ -37,6 +37,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
             throw new ArgumentException(CoordinationOptionsRules.FollowEnsembleWithTls, nameof(options));
 
         _endpoint = _options.ConnectionString.Length == 0 ? services?.Endpoint : null;
+        if (_options.ConnectionString.Length == 0 && BuildTool.Current is { } tool)
+            _endpoint ??= new AbsentEndpoint(tool);
         if (_options.ConnectionString.Length == 0 && _endpoint is null)
             throw new ArgumentException(
                 "No server is configured. Set ConnectionString, or provide the Endpoint of an embedded server.", nameof(options));
@@ -47,6 +49,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _access = new(_options.DefaultAccess, services?.ChooseAccess);
         _loop = new(_options, time, services, _log, _metrics);
         _metrics.Show(_loop);
+        _loop.Renewal?.Problem = new(this);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
         _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
@@ -260,7 +263,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
             {
                 throw new ObjectDisposedException("The client was disposed before the embedded server was ready.", e);
             }
-            catch (Exception e)
+            catch (Exception e) when (_endpoint is not AbsentEndpoint)
             {
                 _log.EndpointFailed(e);
                 throw;

@@ -5,4 +5,9 @@ internal interface IEmbeddedEndpoint : ICoordinationEndpoint
 {
     /// <summary>Whether the server was set up for TLS or authentication. If not, its clients ignore their settings for those.</summary>
     bool Authenticates { get; }
+
+    /// <summary>Makes a server that has not started yet wait for its first client, and use a temporary directory and a free port.</summary>
+    void Isolate()
+    {
+    }
 }

@@ -72,7 +72,8 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     // Load the service names at startup, so that the first request does not have to wait for them.
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _ = _queries.Value;
+        if (BuildTool.Current is null)
+            _ = _queries.Value;
         return Task.CompletedTask;
     }
 

@@ -96,6 +96,7 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
             Write(Pem, defect == "untrusted" ? stranger : null, until: defect == "expired" ? -1 : 10);
 
         await LoggedAsync(Kept);
+        Assert.Contains(Pem, Assert.Single(HealthProblem.Of(client)), StringComparison.Ordinal);
         Assert.DoesNotContain(SessionState.Suspended, _states);
         await _link.CutAsync();
         await client.ExistsAsync("/").AsTask().WaitAsync(Hang.Limit);
@@ -104,6 +105,7 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         await LoggedAsync(Switched);
         Assert.NotEqual(accepted, _presented);
         Assert.Equal(session, client.Session.Id);
+        await Eventually.HoldsAsync(() => HealthProblem.Of(client).Length == 0, () => "The client is still degraded.");
     }
 
     [Fact]

@@ -69,7 +69,7 @@ public static class CoordinationHostingExtensions
         settings.ConnectionString = SettingSources.Latest(
             builder.Configuration, [$"ConnectionStrings:{name}", .. sections.Select(static each => $"{each.Path}:ConnectionString")]);
         configure?.Invoke(settings);
-        if (string.IsNullOrEmpty(settings.ConnectionString))
+        if (string.IsNullOrEmpty(settings.ConnectionString) && BuildTool.Current is null)
         {
             throw new InvalidOperationException(
                 $"The connection string '{name}' is not configured. Set ConnectionStrings:{name} or Coordination:{name}:ConnectionString.");
@@ -79,7 +79,7 @@ public static class CoordinationHostingExtensions
         {
             foreach (IConfigurationSection each in Enumerable.Reverse(sections))
                 ConventionalOptions.Bind(each, builder.Configuration, options);
-            options.ConnectionString = settings.ConnectionString;
+            options.ConnectionString = settings.ConnectionString ?? "";
             options.DisableTracing = settings.DisableTracing;
             options.DisableMetrics = settings.DisableMetrics;
         });

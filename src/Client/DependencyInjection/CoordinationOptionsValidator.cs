@@ -14,7 +14,7 @@ internal sealed class CoordinationOptionsValidator(string optionsName, IServiceP
             return ValidateOptionsResult.Skip;
 
         List<string> violations = [.. CoordinationOptionsRules.Violations(options)];
-        if (options.ConnectionString.Length == 0 && CoordinationBuilder.EndpointOf(services, key) is null)
+        if (options.ConnectionString.Length == 0 && CoordinationBuilder.EndpointOf(services, key) is null && BuildTool.Current is null)
             violations.Add(
                 $"{nameof(options.ConnectionString)} is empty and no embedded server is registered. "
                 + $"Set it, for example to '{ConnectionStringParser.Example}', or add an embedded server."

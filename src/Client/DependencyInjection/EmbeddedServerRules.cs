@@ -16,6 +16,9 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
 
     public void Apply(CoordinationOptions options)
     {
+        // The application itself may be running with the server's port and data. The host validates these options before it starts the server.
+        if (BuildTool.Current is not null)
+            _server?.Isolate();
         if (options.ConnectionString.Length > 0 && !Replaces(options.ConnectionString))
             return;
 

@@ -73,8 +73,7 @@ internal sealed class SessionLoop
 
     public TlsSettings? Tls => _connector.Tls;
 
-    /// <inheritdoc cref="CertificateRenewal.Problem"/>
-    public string? CertificateProblem => _connector.Renewal?.Problem;
+    public CertificateRenewal? Renewal => _connector.Renewal;
 
     /// <inheritdoc cref="SessionDriver.Ticket"/>
     public SessionTicket? Ticket => _driver.Ticket;

@@ -20,6 +20,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
     private readonly string _service;
     private readonly string _id;
     private readonly LatestValue<RegistrationStatus> _status;
+    private readonly BackgroundLoop _loop;
     private readonly Lock _gate = new();
     private readonly List<CancellationTokenRegistration> _hooks = [];
     private readonly CancellationTokenSource _stop = new();
@@ -40,6 +41,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         _service = service;
         _options = options;
         _id = options.InstanceId ?? Guid.NewGuid().ToString();
+        _loop = new(context.Client, context.Time, $"Registering the service '{service}'", e => context.Logger.RegistrationImpossible(service, e));
         _status = new(context.Logger.SubscriberThrew);
         _status.Publish(new(RegistrationState.Pending, Instance: null));
     }
@@ -74,6 +76,9 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
+        if (BuildTool.Current is not null)
+            return Task.CompletedTask;
+
         if (_options is { Port: null, SslPort: null, Urls: null } && WebServer.Find(_services) is null)
         {
             throw new OptionsValidationException(
@@ -126,8 +131,8 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         catch (Exception e)
         {
-            // The application keeps running. The log and the status show that it cannot be discovered.
-            _context.Logger.RegistrationImpossible(_service, e);
+            // The application keeps running. The log, the health check and the status show that it cannot be discovered.
+            _loop.Failed(e);
             _status.Publish(new(RegistrationState.Failed, Instance: null, e));
         }
     }
@@ -191,10 +196,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         {
             do
             {
-                if (await WhyNotReadyAsync(checks, tag) is { } reason)
-                    await RetractAsync(reason);
-                else
-                    Publish();
+                await _loop.RetryAsync(() => ApplyReadinessAsync(checks, tag), _stop.Token);
             }
             while (await interval.WaitForNextTickAsync(_stop.Token));
         }
@@ -207,6 +209,14 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
             _status.Publish(new(RegistrationState.Failed, Instance: null, e));
             _context.Logger.RegistrationImpossible(_service, e);
         }
+    }
+
+    private async Task ApplyReadinessAsync(HealthCheckService checks, string tag)
+    {
+        if (await WhyNotReadyAsync(checks, tag) is { } reason)
+            await RetractAsync(reason);
+        else
+            Publish();
     }
 
     /// <summary>Runs the readiness checks. Returns the reason that the service is not ready, or null if it is ready.</summary>
@@ -245,6 +255,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
     private async Task WithdrawOnceAsync()
     {
         await _stop.CancelAsync();
+        _loop.Dispose();
 
         // Deregister even if the readiness loop failed.
         await _readiness.ConfigureAwait(RetryRules.NoThrow);

@@ -22,11 +22,12 @@ internal sealed class HostedEmbeddedServer(
     private readonly Lazy<bool> _authenticates = new(() => options.Value.Authenticates());
     private EmbeddedServer? _server;
     private int _isStarted;
+    private volatile bool _isIsolated;
 
     public EmbeddedServer? Server => _server;
 
     /// <inheritdoc/>
-    public bool Authenticates => _authenticates.Value;
+    public bool Authenticates => !_isIsolated && _authenticates.Value;
 
     /// <inheritdoc/>
     public Task Ready => _ready.Task;
@@ -40,8 +41,14 @@ internal sealed class HostedEmbeddedServer(
     /// <inheritdoc/>
     public void EnsureStarted() => StartOnce(CancellationToken.None);
 
+    /// <inheritdoc/>
+    public void Isolate() => _isIsolated = true;
+
     public Task StartingAsync(CancellationToken cancellationToken)
     {
+        if (_isIsolated)
+            return Task.CompletedTask;
+
         StartOnce(cancellationToken);
         return Ready;
     }
@@ -89,7 +96,7 @@ internal sealed class HostedEmbeddedServer(
         try
         {
             ServerEnvironment environment = new() { Loggers = options.Value.LoggerFactory ?? loggers, Meters = meters };
-            _server = await EmbeddedServer.StartAsync(options.Value, environment, cancellationToken);
+            _server = await EmbeddedServer.StartAsync(_isIsolated ? new() : options.Value, environment, cancellationToken);
             _ready.TrySetResult();
         }
         catch (Exception e)

@@ -91,6 +91,7 @@ public sealed class ProductionSettingsTests
             HostApplicationBuilder builder = ProductionBuilder();
             builder.AddCoordination().UseTestClock().Services.UseEmbeddedCoordinationServer(server);
             using IHost host = builder.Build();
+            Assert.Empty(OptionsOf(host).ConnectionString);
             var client = host.Services.GetRequiredService<ICoordinationClient>();
 
             await client.CreateOrSetAsync("/visits", "x");
@@ -133,6 +134,39 @@ public sealed class ProductionSettingsTests
         using IHost host = builder.Build();
 
         Assert.Equal((true, DefaultAccess.Creator), (OptionsOf(host).Tls.Enabled, OptionsOf(host).DefaultAccess));
+    }
+
+    [Theory]
+    [InlineData("default")]
+    [InlineData("named")]
+    public async Task A_build_tool_needs_no_connection_string(string overload)
+    {
+        BuildTool.Simulated.Value = BuildTool.OpenApi;
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        Register(builder, overload).AddServiceRegistration("orders");
+        using IHost host = builder.Build();
+        await host.StartAsync();
+
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(
+            async () => await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync("/"));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_build_tool_registers_nothing_and_leaves_the_embedded_servers_data_alone()
+    {
+        BuildTool.Simulated.Value = BuildTool.OpenApi;
+        using TempDirectory data = new();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddEmbeddedCoordinationServer(server => server.DataDirectory = data.Path);
+        builder.AddCoordination().AddServiceRegistration("orders", static options => (options.Address, options.Port) = ("127.0.0.1", 1));
+        using IHost host = builder.Build();
+        await host.StartAsync();
+
+        Assert.Null(host.Services.GetRequiredKeyedService<IServiceRegistration>("orders").Instance);
+        Assert.Null(await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync("/services"));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(data.Path));
+        await host.StopAsync();
     }
 
     private static HostApplicationBuilder ProductionBuilder()

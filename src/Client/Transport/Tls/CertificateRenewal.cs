@@ -22,15 +22,19 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
     private string? _contents;
     private int _polls;
 
-    /// <summary>Why the certificate in the file is not in use, or null. Thread-safe.</summary>
-    public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    /// <summary>Shows a file that cannot be used in the client's health check. Set it before the I/O thread starts.</summary>
+    public HealthProblem? Problem { private get; set; }
 
     /// <summary>Records that a server accepted the connection's certificate. Requires the I/O lock.</summary>
     public void Connected(ServerConnection connection)
     {
         ClientCertificate certificate = connection.Certificate!;
         if (IsUnproven(certificate))
+        {
+            Problem?.Clear();
             log.CertificateRenewed(file.Name, certificate.Description);
+        }
+
         file.Accepted = certificate;
         _connection = connection;
         _polling ??= Task.Run(PollAsync, CancellationToken.None);
@@ -74,7 +78,7 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         if (contents != file.Accepted!.Hash)
             return int.IsPow2(_polls) || _polls % MaxPollsPerTrial == 0;
 
-        Problem = null;
+        Problem?.Clear();
         return false;
     }
 
@@ -108,9 +112,8 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         if (reason is null || _polls == 1 || _stop.IsCancellationRequested)
             return;
 
-        bool isNews = _polls == 2 || Problem is null;
-        Problem = $"Cannot use the changed certificate file {file.Name}. {reason}";
-        if (isNews)
+        bool isFirst = Problem?.Report($"The changed certificate file {file.Name} cannot be used. See the log for the reason.") == true;
+        if (isFirst || _polls == 2)
             log.CertificateUnusable(file.Name, reason);
     }
 }

@@ -118,9 +118,10 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
             _names.TryRemove(target, out _);
             return new(host, time.GetTimestamp(), e);
         }
-        catch (CoordinationException)
+        catch (Exception)
         {
-            // A client can have permission to read a service but not to list all services.
+            // A client can have permission to read a service but not to list all services. The result is cached, so it must not be
+            // a failure, such as that of an open circuit breaker.
             return new(host, time.GetTimestamp());
         }
     }

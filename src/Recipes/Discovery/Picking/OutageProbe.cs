@@ -33,7 +33,11 @@ internal sealed class OutageProbe(Func<CancellationToken, Task> read, TimeProvid
             {
                 return e;
             }
-            catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
+            catch (Exception e) when (RetryRules.IsUnavailable(e))
+            {
+                return new($"The application's retry pipeline rejected the call: {e.Message}", innerException: e);
+            }
+            catch (Exception)
             {
                 // Ignore other errors. The watch itself reports a rejected request and the disposal of the client.
             }
