@@ -64,6 +64,7 @@ internal static class ServiceEndpoint
         Id = id,
         Address = options.Address ?? "localhost",
         Payload = options.Payload,
+        Process = RecipeContext.DefaultIdentity,
         RegisteredAt = DateTimeOffset.FromUnixTimeMilliseconds(now.ToUnixTimeMilliseconds()),
         UriSpec = options.UriSpec is { } spec ? UriSpec.Parse(spec) : null,
     };

@@ -34,6 +34,9 @@ public sealed record ServiceInstance
     /// <summary>Gets the application-defined data of the instance, or <see langword="null"/> if there is none.</summary>
     public ServicePayload? Payload { get; init; }
 
+    /// <summary>Gets the host name and ID of the process that registered the instance, or <see langword="null"/> if unknown.</summary>
+    public string? Process { get; init; }
+
     /// <summary>Gets the time when the instance was registered, with millisecond precision.</summary>
     public DateTimeOffset RegisteredAt { get; init; } = DateTimeOffset.UnixEpoch;
 

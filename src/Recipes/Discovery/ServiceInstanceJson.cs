@@ -36,6 +36,8 @@ internal static class ServiceInstanceJson
         if (!instance.Enabled)
             writer.WriteBoolean("enabled"u8, false);
         WriteEndpoints(writer, instance.Endpoints);
+        if (instance.Process is not null)
+            writer.WriteString("process"u8, instance.Process);
         writer.WriteEndObject();
     });
 
@@ -63,6 +65,7 @@ internal static class ServiceInstanceJson
                 UriSpec = Present(root, "uriSpec") is { } spec ? ReadUriSpec(spec) : null,
                 Enabled = Present(root, "enabled") is not { ValueKind: JsonValueKind.False },
                 Endpoints = Present(root, "endpoints") is { ValueKind: JsonValueKind.Object } named ? ReadEndpoints(named) : NamedEndpoints.None,
+                Process = Present(root, "process") is { ValueKind: JsonValueKind.String } process ? process.GetString() : null,
             });
         }
         catch (Exception e) when (e is InvalidOperationException or FormatException or ArgumentException)
