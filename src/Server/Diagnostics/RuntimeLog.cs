@@ -39,7 +39,7 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
     }
 
     /// <summary>Escapes and truncates a client's unvalidated path, so that it cannot forge a log line or flood the log.</summary>
-    private static string Quote(string? path)
+    public static string Quote(string? path)
     {
         if (path is null)
             return "(no path)";

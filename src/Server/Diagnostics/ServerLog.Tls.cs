@@ -23,12 +23,23 @@ internal sealed partial class ServerLog
     [LoggerMessage(503, LogLevel.Warning, "skipACL=yes: ACLs are not checked, so every client has full access")]
     private static partial void LogAccessListsSkipped(ILogger logger);
 
+    [LoggerMessage(504, LogLevel.Warning,
+        "Disconnected {Remote}: its certificate {Subject} is revoked by /zookeeper/revoked/{Key}. The client needs a certificate with a new key")]
+    private static partial void LogCertificateRevoked(ILogger logger, EndPoint? remote, string subject, string key);
+
     public PeerSecurityLog PeerSecurity => new(logger, _throttle);
 
     public void HandshakeFailed(IPEndPoint remote, string reason)
     {
         if (_throttle.ShouldLog(nameof(HandshakeFailed)))
             LogHandshakeFailed(logger, remote, reason);
+    }
+
+    public void CertificateRevoked(EndPoint? remote, string subject, string key)
+    {
+        // Throttle each key separately, so that a client that keeps retrying does not hide the others.
+        if (_throttle.ShouldLog($"{nameof(CertificateRevoked)} {key}"))
+            LogCertificateRevoked(logger, remote, RuntimeLog.Quote(subject), key);
     }
 
     public void Secured(IPEndPoint endpoint) => LogSecured(logger, endpoint);

@@ -23,8 +23,8 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The peer's address. An IPv4 address that is mapped into IPv6 appears as IPv4.</summary>
     public IPEndPoint RemoteAddress { get; } = remoteAddress;
 
-    /// <summary>The subject of the peer's verified certificate in RFC 2253 form, or null if it presented none.</summary>
-    public virtual string? CertificateSubject => null;
+    /// <summary>The peer's verified certificate with its subject in RFC 2253 form, or null if it presented none.</summary>
+    public virtual ClientCertificate? Certificate => null;
 
     public virtual bool IsSecure => false;
 

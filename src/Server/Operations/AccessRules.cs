@@ -10,6 +10,12 @@ internal sealed record AccessRules
     /// <summary>Whether ACLs are stored and returned but not enforced (<c>skipACL</c>).</summary>
     public bool SkipsLists { get; init; }
 
+    /// <summary>Whether a znode with the open ACL is governed by an ancestor's ACL (<c>coordination.inheritAcls</c>).</summary>
+    public bool InheritsAcls { get; init; }
+
+    /// <summary>Whether the keys in the <see cref="RevocationList"/> are still accepted (<c>coordination.ignoreRevocations</c>).</summary>
+    public bool IgnoresRevocations { get; init; }
+
     /// <summary>Whether the digest scheme is enabled (<c>DigestAuthenticationProvider.enabled</c>).</summary>
     public bool HasDigest { get; init; } = true;
 

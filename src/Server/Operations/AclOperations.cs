@@ -18,7 +18,9 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
         ZnodeView znode = pending.Find(set.Path);
         if (!znode.Exists)
             return new ErrorTransaction(ErrorCode.NoNode);
-        if (!AccessControl.Allows(znode.Acl, Permissions.Admin, caller.Identities))
+        if (!pending.Allows(set.Path, znode, Permissions.Admin, caller))
+            return new ErrorTransaction(ErrorCode.NoAuth);
+        if (!RevocationList.AllowsChange(set.Path, caller.Identities))
             return new ErrorTransaction(ErrorCode.NoAuth);
 
         int current = znode.Stat.Aversion;
@@ -47,7 +49,7 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
     public override void WriteReply(in OperationResult result, CommittedState state, ref JuteWriter reply) => result.Stat.Write(ref reply);
 }
 
-/// <summary>Reads the ACL of a znode. Only callers with the ADMIN permission see password hashes.</summary>
+/// <summary>Reads the stored ACL of a znode. Only callers with the ADMIN permission see password hashes.</summary>
 internal sealed class GetAclOperation() : ReadOperation(OpCode.GetAcl)
 {
     /// <inheritdoc/>
@@ -57,11 +59,12 @@ internal sealed class GetAclOperation() : ReadOperation(OpCode.GetAcl)
         if (state.Tree.Find(get.Path) is not { } znode)
             return ErrorCode.NoNode;
 
-        Acl[] acl = state.Tree.Acls.Get(znode.AclId);
-        if (!AccessControl.Allows(acl, Permissions.Read | Permissions.Admin, caller.Identities))
+        Acl[] governing = state.GoverningAcl(znode);
+        if (!AccessControl.Allows(governing, Permissions.Read | Permissions.Admin, caller.Identities))
             return ErrorCode.NoAuth;
 
-        reply.WriteAcls(AccessControl.Allows(acl, Permissions.Admin, caller.Identities) ? acl : AccessControl.Mask(acl));
+        Acl[] stored = state.Tree.Acls.Get(znode.AclId);
+        reply.WriteAcls(AccessControl.Allows(governing, Permissions.Admin, caller.Identities) ? stored : AccessControl.Mask(stored));
         znode.ToWireStat().Write(ref reply);
         return ErrorCode.Ok;
     }

@@ -43,7 +43,9 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         ZnodeView parent = pending.Find(path.AsSpan(0, slash));
         if (!parent.Exists)
             return new ErrorTransaction(ErrorCode.NoNode);
-        if (!AccessControl.Allows(parent.Acl, Permissions.Create, caller.Identities))
+        if (!pending.Allows(path.AsSpan(0, slash), parent, Permissions.Create, caller))
+            return new ErrorTransaction(ErrorCode.NoAuth);
+        if (!RevocationList.AllowsChange(path, caller.Identities))
             return new ErrorTransaction(ErrorCode.NoAuth);
 
         int cversion = parent.Stat.Cversion;
@@ -56,19 +58,25 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
 
         if (ZnodePath.Violation(path) is not null)
             return new ErrorTransaction(ErrorCode.BadArguments);
+
+        bool isRevocation = RevocationList.Covers(path);
+        if (isRevocation && !RevocationList.IsValid(path, type, mode))
+            return new ErrorTransaction(ErrorCode.BadArguments);
         if (pending.Find(path).Exists)
             return new ErrorTransaction(ErrorCode.NodeExists);
         if (ZnodeOwner.IsSession(parent.Stat.EphemeralOwner))
             return new ErrorTransaction(ErrorCode.NoChildrenForEphemerals);
         if (IsEphemeral(type, mode) && !pending.CanOwnEphemeral(caller.SessionId, path))
             return new ErrorTransaction(ErrorCode.BadArguments);
-        if (!pending.Quotas.AllowsCreate(path, request.Data?.Length ?? 0, pending.Time))
+
+        // A client must not be able to prevent its own revocation by setting a quota or by filling the tree.
+        if (!isRevocation && !pending.Quotas.AllowsCreate(path, request.Data?.Length ?? 0, pending.Time))
             return new ErrorTransaction(ErrorCode.QuotaExceeded);
         if (pending.Budget.TakeChange(path, request.Data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
 
         bool isTemporary = (type == OpCode.CreateContainer && request.Data is not { Length: > 0 }) || IsEphemeral(type, mode);
-        if (!pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl, isTemporary ? caller.SessionId : null))
+        if (!isRevocation && !pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl, isTemporary ? caller.SessionId : null))
             return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         return Plan(type, path, acl, unchecked(cversion + 1), request, pending, caller);
@@ -90,7 +98,7 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         if (state.Watches is { Count: > 0 } watches)
         {
             Znode parent = znode.Parent!.Value;
-            watches.Created(create.Path, create.Acl, parent.ClientPath, state.Tree.Acls.Get(parent.AclId), header.Zxid.Value);
+            watches.Created(create.Path, state.GoverningAcl(znode), parent.ClientPath, state.GoverningAcl(parent), header.Zxid.Value);
         }
 
         return new OperationResult(ErrorCode.Ok, create.Path, znode.ToWireStat());

@@ -22,10 +22,13 @@ internal sealed class DeleteOperation(OpCode code)
         if (!IsDeletable(path))
             return new ErrorTransaction(ErrorCode.BadArguments);
 
-        ZnodeView parent = pending.Find(path.AsSpan(0, path.LastIndexOf('/')));
+        ReadOnlySpan<char> parentPath = path.AsSpan(0, path.LastIndexOf('/'));
+        ZnodeView parent = pending.Find(parentPath);
         if (!parent.Exists)
             return new ErrorTransaction(ErrorCode.NoNode);
-        if (!AccessControl.Allows(parent.Acl, Permissions.Delete, caller.Identities))
+        if (!pending.Allows(parentPath, parent, Permissions.Delete, caller))
+            return new ErrorTransaction(ErrorCode.NoAuth);
+        if (!RevocationList.AllowsChange(path, caller.Identities))
             return new ErrorTransaction(ErrorCode.NoAuth);
 
         ZnodeView znode = pending.Find(path);
@@ -82,7 +85,7 @@ internal sealed class DeleteOperation(OpCode code)
         int length = 0;
         if (state.Tree.Find(path) is { } znode)
         {
-            acl = state.Tree.Acls.Get(znode.AclId);
+            acl = state.GoverningAcl(znode);
             length = znode.Data.Length;
         }
 
@@ -92,7 +95,7 @@ internal sealed class DeleteOperation(OpCode code)
         state.Quotas.Deleted(path, length);
         if (state.Watches is { Count: > 0 } watches)
         {
-            watches.Deleted(path, acl, parent.ClientPath, state.Tree.Acls.Get(parent.AclId), zxid.Value);
+            watches.Deleted(path, acl, parent.ClientPath, state.GoverningAcl(parent), zxid.Value);
         }
 
         return true;

@@ -18,6 +18,8 @@ internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
             caller.Watcher.WantsSiblings = true;
 
         ErrorCode error = GetDataOperation.Find(path, state, caller, out Znode znode);
+        if (error == ErrorCode.NoAuth && !watch && IsOpenIdentity(znode, state))
+            error = ErrorCode.Ok;
         if (error == ErrorCode.NoAuth)
             return error;
 
@@ -28,4 +30,8 @@ internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
             znode.ToWireStat().Write(ref reply);
         return error;
     }
+
+    /// <summary>Clients detect a restore from the stat of <c>/zookeeper</c>, so an ACL that it inherits from the root must not hide it.</summary>
+    private static bool IsOpenIdentity(Znode znode, CommittedState state) =>
+        znode == state.Tree.Find(IdentityZnode.Path) && AclTable.CanInherit(state.Tree.Acls.Get(znode.AclId));
 }

@@ -143,7 +143,7 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, SupportLev
         ZnodeView znode = pending.Find(path);
         if (!znode.Exists)
             return new ErrorTransaction(ErrorCode.NoNode);
-        if (!AccessControl.Allows(znode.Acl, Permissions.Read, caller.Identities))
+        if (!pending.Allows(path, znode, Permissions.Read, caller))
             return new ErrorTransaction(ErrorCode.NoAuth);
 
         int current = znode.Stat.Version;

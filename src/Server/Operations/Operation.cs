@@ -40,6 +40,11 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
 
     /// <summary>The result of each operation in the most recently applied multi.</summary>
     public List<MultiResult> MultiResults { get; } = [];
+
+    public AccessRules Access { get; init; } = AccessRules.Default;
+
+    /// <summary>Returns the ACL that decides who may read a znode and receive its watch events.</summary>
+    public Acl[] GoverningAcl(Znode znode) => Access.InheritsAcls ? Tree.InheritedAcl(znode) : Tree.Acls.Get(znode.AclId);
 }
 
 /// <summary>The result of applying a transaction, from which the reply is built.</summary>

@@ -12,7 +12,7 @@ internal sealed class PendingChanges
 {
     private readonly DataTree _tree;
     private readonly Dictionary<string, PendingZnode> _records = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, PendingZnode>.AlternateLookup<ReadOnlySpan<char>> _byText;
+    private readonly PendingAcls _acls;
     private readonly Queue<Touch> _touches = new();
 
     private readonly Dictionary<long, LinkedList<PendingZnode>> _ephemerals = [];
@@ -32,7 +32,7 @@ internal sealed class PendingChanges
         Quotas = new QuotaGuard(tree, quotas, rules.EnforceQuota, Notices);
         Sequences = new SequenceWatch(Notices);
         Growth = new GrowthGuard(tree, long.MaxValue);
-        _byText = _records.GetAlternateLookup<ReadOnlySpan<char>>();
+        _acls = new PendingAcls(tree, _records);
         Digest = tree.Digest;
         CountEphemerals();
     }
@@ -82,8 +82,17 @@ internal sealed class PendingChanges
             path = [];
         PendingZnode? pending = null;
         if (_records.Count > 0)
-            _byText.TryGetValue(path, out pending);
+            _records.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path, out pending);
         return new ZnodeView(_tree, pending is null ? _tree.Find(path) : null, pending);
+    }
+
+    /// <summary>Whether the ACL that will govern the znode at <paramref name="path"/> grants a permission. The znode must exist.</summary>
+    public bool Allows(ReadOnlySpan<char> path, in ZnodeView znode, Permissions wanted, ICaller caller)
+    {
+        Acl[] acl = znode.Acl;
+        if (caller.Identities.Rules.InheritsAcls && AclTable.CanInherit(acl))
+            acl = _acls.InheritedBy(path);
+        return AccessControl.Allows(acl, wanted, caller.Identities);
     }
 
     /// <summary>Records a pending create. The caller has checked that the parent exists and the path is free.</summary>
@@ -95,6 +104,8 @@ internal sealed class PendingChanges
         Refresh(parent);
 
         PendingZnode znode = ChangeAbsent(path, owner);
+        if (!AclTable.CanInherit(acl))
+            _acls.Changed(path, Zxid);
         znode.Exists = true;
         znode.Data = data;
         znode.Acl = acl;
@@ -116,6 +127,8 @@ internal sealed class PendingChanges
         Refresh(parent);
 
         PendingZnode znode = Change(Find(path));
+        if (!AclTable.CanInherit(znode.Acl))
+            _acls.Changed(path, Zxid);
         Growth.Delete(path, znode.Data.Length);
         Digest -= znode.Digest;
         znode.Digest = 0;
@@ -138,6 +151,7 @@ internal sealed class PendingChanges
         PendingZnode znode = Change(view);
         znode.Acl = acl;
         znode.Stat.Aversion = version;
+        _acls.Changed(znode.Path, Zxid);
         Refresh(znode);
     }
 
@@ -148,6 +162,7 @@ internal sealed class PendingChanges
         while (_touches.TryPeek(out Touch touch) && touch.Zxid <= zxid)
         {
             _touches.Dequeue();
+            _acls.Settle(touch.Record.Path, zxid);
             if (touch.EphemeralOwner != ZnodeOwner.None)
                 ForgetOldestEphemeral(touch.EphemeralOwner);
             if (touch.Record.LastChange <= zxid && _records.TryGetValue(touch.Record.Path, out PendingZnode? record)

@@ -41,7 +41,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         ZnodeView znode = pending.Find(ConfigPath);
         if (!znode.Exists)
             return new ErrorTransaction(ErrorCode.NoNode);
-        if (!AccessControl.Allows(znode.Acl, Permissions.Write, caller.Identities))
+        if (!pending.Allows(ConfigPath, znode, Permissions.Write, caller))
             return new ErrorTransaction(ErrorCode.NoAuth);
 
         byte[] text = Encoding.UTF8.GetBytes(next.ToString());

@@ -21,7 +21,9 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
         ZnodeView znode = pending.Find(path);
         if (!znode.Exists)
             return new ErrorTransaction(ErrorCode.NoNode);
-        if (!AccessControl.Allows(znode.Acl, Permissions.Write, caller.Identities))
+        if (!pending.Allows(path, znode, Permissions.Write, caller))
+            return new ErrorTransaction(ErrorCode.NoAuth);
+        if (!RevocationList.AllowsChange(path, caller.Identities))
             return new ErrorTransaction(ErrorCode.NoAuth);
         if (path == IdentityZnode.Path && !IdentityZnode.MaySet(znode, data, pending))
             return new ErrorTransaction(ErrorCode.BadArguments);
@@ -55,7 +57,7 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
 
         state.Quotas.DataSet(set.Path, (set.Data?.Length ?? 0) - before);
         if (state.Watches is { Count: > 0 } watches)
-            watches.DataChanged(znode.ClientPath, state.Tree.Acls.Get(znode.AclId), header.Zxid.Value);
+            watches.DataChanged(znode.ClientPath, state.GoverningAcl(znode), header.Zxid.Value);
         return new OperationResult(ErrorCode.Ok, null, znode.ToWireStat());
     }
 

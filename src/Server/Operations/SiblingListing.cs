@@ -22,10 +22,10 @@ internal static class SiblingListing
     public static bool IsOptIn(ReadOnlySpan<byte> path) => path.SequenceEqual(OptInPath);
 
     /// <summary>Lists a deleted znode's siblings if the caller may read their parent and owns one of them, as a lock waiter does.</summary>
-    public static void TryWrite(string deleted, DataTree tree, ICaller caller, ref JuteWriter writer)
+    public static void TryWrite(string deleted, CommittedState state, ICaller caller, ref JuteWriter writer)
     {
-        if (tree.Find(deleted.AsSpan(0, deleted.LastIndexOf('/'))) is not { ChildCount: <= MaxChildren } parent
-            || !AccessControl.Allows(tree.Acls.Get(parent.AclId), Permissions.Read, caller.Identities))
+        if (state.Tree.Find(deleted.AsSpan(0, deleted.LastIndexOf('/'))) is not { ChildCount: <= MaxChildren } parent
+            || !AccessControl.Allows(state.GoverningAcl(parent), Permissions.Read, caller.Identities))
         {
             return;
         }

@@ -149,7 +149,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
 
     private static void Report(WatchEventType type, string path, Znode znode, CommittedState state, ICaller caller)
     {
-        if (caller.Watcher.MayRead(state.Tree.Acls.Get(znode.AclId)))
+        if (caller.Watcher.MayRead(state.GoverningAcl(znode)))
             caller.Watcher.Notify(type, path, NoZxid);
     }
 }

@@ -42,6 +42,7 @@ internal sealed class AppliedState
         State = new CommittedState(recovered.Tree, recovered.Sessions, recovered.Quotas, new WatchTable { Limits = _options.Watches })
         {
             FormerIdentity = recovered.FormerIdentity,
+            Access = _options.Access,
         };
         Digests = recovered.Digests;
         LastProcessed = recovered.LastZxid;

@@ -42,6 +42,6 @@ internal static class ConfigurationZnode
 
         var version = new Zxid(configuration.Version);
         state.Tree.SetData(ReconfigOperation.ConfigPath, text, ReconfigOperation.ConfigVersion, version, context.Time.WallMilliseconds);
-        state.Watches!.DataChanged(ReconfigOperation.ConfigPath, state.Tree.Acls.Get(znode.AclId), version.Value);
+        state.Watches!.DataChanged(ReconfigOperation.ConfigPath, state.GoverningAcl(znode), version.Value);
     }
 }

@@ -354,6 +354,8 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     /// <inheritdoc cref="LoopLifetime.Faulted"/>
     public Task<Exception> Faulted => _lifetime.Faulted;
 
+    public RevocationGuard Revocations => _traffic.Revocations;
+
     /// <summary>The quorum port and the connection to the leader. Null on a standalone server.</summary>
     public LearnerTransport? Learners => _member?.Learners;
 

@@ -44,6 +44,12 @@ internal sealed class AclTable
         return _byId.TryGetValue(id, out Entry? entry) && entry.List is not null ? entry.List : DenyAllList;
     }
 
+    /// <summary>
+    /// Whether a znode with this ACL can inherit an ancestor's. The id does not tell, because Apache's snapshots also store the open ACL
+    /// under an ordinary id.
+    /// </summary>
+    public static bool CanInherit(Acl[] list) => IsOpen(list) || list.Length == 0;
+
     /// <summary>Increments an ACL's reference count, adding the ACL if it is new, and returns its id.</summary>
     public long Acquire(Acl[] list)
     {

@@ -69,6 +69,21 @@ internal sealed class DataTree
 
     public Znode? FindChild(Znode parent, ReadOnlySpan<char> name) => HandleOf(_store.FindChild(parent.Slot, name));
 
+    /// <summary>Returns the first ACL that is not open on the way from a znode up to the root, or the open ACL if there is none.</summary>
+    public Acl[] InheritedAcl(Znode znode)
+    {
+        for (int slot = znode.Slot; slot != 0;)
+        {
+            ref ZnodeRecord record = ref _store[slot];
+            Acl[] acl = Acls.Get(record.AclId);
+            if (!AclTable.CanInherit(acl))
+                return acl;
+            slot = record.Parent;
+        }
+
+        return AclTable.OpenList;
+    }
+
     /// <summary>Creates a znode with a copy of the data.</summary>
     /// <param name="path">The full path, including any sequence suffix.</param>
     /// <param name="owner">See <see cref="ZnodeOwner"/>.</param>

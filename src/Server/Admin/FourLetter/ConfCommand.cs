@@ -6,6 +6,7 @@ internal static class ConfCommand
     public static string Write(CommandContext context, SystemStatistics outside)
     {
         CoordinationServerOptions options = context.Options;
+        string inheritance = context.State.Access.InheritsAcls ? "coordination.inheritAcls=true\n" : "";
         return $"""
             clientPort={context.Endpoint?.Port ?? -1}
             secureClientPort={context.SecureEndpoint?.Port ?? -1}
@@ -19,7 +20,7 @@ internal static class ConfCommand
             maxSessionTimeout={options.EffectiveMaxSessionTimeout.TotalMilliseconds:0}
             clientPortListenBacklog={options.ListenBacklog ?? -1}
             serverId={options.Ensemble.Own?.Id ?? 0}
-            {EnsembleCommands.ConfigurationLines(context)}
+            {inheritance}{EnsembleCommands.ConfigurationLines(context)}
             """;
     }
 }

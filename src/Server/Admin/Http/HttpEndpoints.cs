@@ -33,7 +33,9 @@ internal sealed class HttpEndpoints
             if (admin.Users.Count == 0)
                 _log.UsersNotSet();
             _admin = new AdminServer(server, loop, status, new AdminAuthorizer(server, _log), new BackupCommands(backups, admin));
-            HttpsConnections? https = _certificates is null ? null : new(_certificates, acceptsPlainText: !admin.ForceHttps, _log, time);
+            HttpsConnections? https = _certificates is null
+                ? null
+                : new(_certificates, loop.Revocations, acceptsPlainText: !admin.ForceHttps, _log, time);
             _adminPort = new HttpPort(
                 new(admin.ListenAddress, admin.EffectivePort), admin.IdleTimeout, https, _admin.HandleAsync, _log.RequestFailed);
         }

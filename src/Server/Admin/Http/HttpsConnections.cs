@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
+using Coordination.Server.Runtime.Clients;
 using Microsoft.AspNetCore.Connections;
 
 namespace Coordination.Server.Admin;
@@ -14,7 +15,8 @@ namespace Coordination.Server.Admin;
 /// </summary>
 /// <param name="certificates">Provides the current certificates for each handshake.</param>
 /// <param name="acceptsPlainText">Whether a client may also speak plain HTTP.</param>
-internal sealed class HttpsConnections(TlsCertificates certificates, bool acceptsPlainText, AdminLog log, TimeProvider time)
+internal sealed class HttpsConnections(
+    TlsCertificates certificates, RevocationGuard revocations, bool acceptsPlainText, AdminLog log, TimeProvider time)
 {
     public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
@@ -58,9 +60,36 @@ internal sealed class HttpsConnections(TlsCertificates certificates, bool accept
     {
         await using SslStream tls = new(new PipeStream(connection.Transport));
         await tls.AuthenticateAsServerAsync(certificates.Current.CreateHandshake(), handshakeLimit);
-        if (tls.RemoteCertificate is X509Certificate2 certificate)
-            connection.Features.Set(new ClientCertificateFeature(certificate));
+        if (tls.RemoteCertificate is not X509Certificate2 certificate)
+        {
+            await ServeDecryptedAsync(connection, tls, next);
+            return;
+        }
 
+        connection.Features.Set(new ClientCertificateFeature(certificate));
+        ClientCertificate client = new(certificate.Subject, ClientCertificate.KeyOf(certificate));
+
+        // Subscribe before the first check, so that no revocation is missed. Aborting also ends a download or upload in progress.
+        revocations.Changed += AbortIfRevoked;
+        try
+        {
+            if (!revocations.Rejects(client, connection.RemoteEndPoint))
+                await ServeDecryptedAsync(connection, tls, next);
+        }
+        finally
+        {
+            revocations.Changed -= AbortIfRevoked;
+        }
+
+        void AbortIfRevoked(object? sender, EventArgs e)
+        {
+            if (revocations.Rejects(client, connection.RemoteEndPoint))
+                connection.Abort();
+        }
+    }
+
+    private static async Task ServeDecryptedAsync(ConnectionContext connection, SslStream tls, ConnectionDelegate next)
+    {
         DuplexPipe decrypted = new(PipeReader.Create(tls, new(leaveOpen: true)), PipeWriter.Create(tls, new(leaveOpen: true)));
         connection.Transport = decrypted;
         await next(connection);

@@ -32,6 +32,9 @@ internal static class StatusCollector
             metrics.Gauge("restore_hold_remaining_ms", (long)hold.TotalMilliseconds);
         if (server.Options.Admin.IsOn)
             metrics.Gauge("admin_users", server.Options.Admin.Users.Count);
+        metrics.Gauge("inherit_acls", server.State.Access.InheritsAcls ? 1 : 0);
+        if (!server.State.Access.IgnoresRevocations)
+            metrics.Gauge("revoked_certificates", traffic.Revocations.Count);
 
         // A failed server provides no status, so this value is always 0 here. The Prometheus endpoint reports 1 after a failure.
         metrics.Counter("unrecoverable_error_count", 0);

@@ -51,6 +51,18 @@ public sealed class ServerSecurityOptions
     /// </summary>
     public bool SkipAccessLists { get; set; }
 
+    /// <summary>
+    /// Whether a znode with the open ACL is governed by its nearest ancestor that has another ACL (<c>coordination.inheritAcls</c>). Stored
+    /// ACLs do not change. Use the same value on every member.
+    /// </summary>
+    public bool InheritAcls { get; set; }
+
+    /// <summary>
+    /// Whether this server accepts the client certificates that <c>/zookeeper/revoked</c> lists (<c>coordination.ignoreRevocations</c>).
+    /// Use it only to undo the revocation of the administrator's own certificate.
+    /// </summary>
+    public bool IgnoreRevocations { get; set; }
+
     /// <summary>Whether clients must authenticate before any other request (<c>enforce.auth.enabled</c>).</summary>
     public bool EnforceAuthentication { get; set; }
 
@@ -97,6 +109,8 @@ public sealed class ServerSecurityOptions
         SaslSuperUsers = [.. Sasl.SuperUsers.Values.OfType<string>()],
         AnySaslUserId = Sasl.AnyUserId,
         SkipsLists = SkipAccessLists,
+        InheritsAcls = InheritAcls && !SkipAccessLists,
+        IgnoresRevocations = IgnoreRevocations,
         HasDigest = DigestEnabled,
         DigestAlgorithm = DigestAlgorithm,
         SuperDigest = SuperDigest,

@@ -32,6 +32,10 @@ internal static class SecuritySettings
             Apply = static (options, text) => options.Security.SkipAccessLists = text == "yes",
             Show = static options => options.Security.SkipAccessLists ? "yes" : "no",
         },
+        Setting.Switch("coordination.inheritAcls", o => o.Security.InheritAcls, (o, v) => o.Security.InheritAcls = v,
+            "Whether a znode with the open ACL is governed by its nearest ancestor that has another ACL. Set it on every member."),
+        Setting.Switch("coordination.ignoreRevocations", o => o.Security.IgnoreRevocations, (o, v) => o.Security.IgnoreRevocations = v,
+            "Whether this member accepts the certificates in `/zookeeper/revoked`, so that a locked-out administrator can connect."),
         Setting.Switch("DigestAuthenticationProvider.enabled", o => o.Security.DigestEnabled, (o, v) => o.Security.DigestEnabled = v,
             "Whether the `digest` scheme is available."),
         new()

@@ -40,7 +40,7 @@ internal sealed class StreamConnection : ClientConnection
     {
         _socket = socket;
         _stream = secured.Stream;
-        CertificateSubject = secured.CertificateSubject;
+        Certificate = secured.Certificate;
         if (_stream is NetworkStream)
             socket.Blocking = false;
         _onRead = () =>
@@ -69,7 +69,7 @@ internal sealed class StreamConnection : ClientConnection
     }
 
     /// <inheritdoc/>
-    public override string? CertificateSubject { get; }
+    public override ClientCertificate? Certificate { get; }
 
     /// <inheritdoc/>
     public override bool IsSecure => _stream is SslStream;

@@ -9,8 +9,8 @@ namespace Coordination.Server.Network;
 
 /// <summary>The result of a handshake.</summary>
 /// <param name="Stream">A stream that owns the socket.</param>
-/// <param name="CertificateSubject">The subject of a client's verified certificate.</param>
-internal readonly record struct SecuredStream(Stream Stream, string? CertificateSubject = null);
+/// <param name="Certificate">A client's verified certificate.</param>
+internal readonly record struct SecuredStream(Stream Stream, ClientCertificate? Certificate = null);
 
 /// <summary>
 /// The portable transport: .NET sockets with an optional handshake, such as TLS. Handshakes run on the thread pool, and the event loop

@@ -32,8 +32,8 @@ internal sealed class ClientTlsHandshake(
         SslStream tls = new(new NetworkStream(socket, ownsSocket: true));
         try
         {
-            if (await AuthenticateAsync(socket, tls, remote, stopping) && TryReadSubject(tls, remote, out string? subject))
-                return new SecuredStream(tls, subject);
+            if (await AuthenticateAsync(socket, tls, remote, stopping) && TryReadCertificate(tls, remote, out ClientCertificate? client))
+                return new SecuredStream(tls, client);
             throw new IOException("The TLS handshake failed.");
         }
         catch
@@ -86,13 +86,13 @@ internal sealed class ClientTlsHandshake(
         }
     }
 
-    private bool TryReadSubject(SslStream tls, IPEndPoint remote, out string? subject)
+    private bool TryReadCertificate(SslStream tls, IPEndPoint remote, out ClientCertificate? client)
     {
-        subject = null;
+        client = null;
         try
         {
             if (tls.RemoteCertificate is X509Certificate2 certificate)
-                subject = DistinguishedName.ToRfc2253(certificate.SubjectName.RawData);
+                client = new(DistinguishedName.ToRfc2253(certificate.SubjectName.RawData), ClientCertificate.KeyOf(certificate));
             return true;
         }
         catch (AsnContentException e)

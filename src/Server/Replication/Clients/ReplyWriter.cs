@@ -132,7 +132,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     public void AppendSiblings(ClientLink link, string path, ref JuteWriter writer)
     {
         if (_isLoneDelete)
-            SiblingListing.TryWrite(path, applied.State.Tree, link, ref writer);
+            SiblingListing.TryWrite(path, applied.State, link, ref writer);
     }
 
     /// <summary>Counts an event of <paramref name="size"/> bytes that a connection has written to its output.</summary>

@@ -52,6 +52,7 @@ internal sealed class ClientTraffic
         _limits = dependencies.Limits;
         _metrics = dependencies.Metrics;
         _post = post;
+        Revocations = new RevocationGuard(replica, dependencies.Log);
         _admission = new AdmissionControl(replica, dependencies);
         _backpressure = new Backpressure(replica, _limits, _timer, post);
         replica.ResponseBudget = _replies = new ReplyBudget(replica.Statistics, _limits, dependencies.Clock);
@@ -65,6 +66,8 @@ internal sealed class ClientTraffic
     }
 
     public IReadOnlyCollection<ConnectedClient> Clients => _clients.Values;
+
+    public RevocationGuard Revocations { get; }
 
     /// <inheritdoc cref="ConnectionDeadlines.SessionlessCount"/>
     public int SessionlessCount => _deadlines.SessionlessCount;
@@ -97,7 +100,7 @@ internal sealed class ClientTraffic
 
     public void Accept(ClientConnection connection)
     {
-        if (_backpressure.IsStopping)
+        if (_backpressure.IsStopping || IsRevoked(connection))
         {
             connection.Abort();
             return;
@@ -137,6 +140,8 @@ internal sealed class ClientTraffic
             ReadLater(connection);
         _served.Clear();
     }
+
+    private bool IsRevoked(ClientConnection connection) => Revocations.Rejects(connection.Certificate, connection.RemoteAddress);
 
     private void ReadLater(ClientConnection connection) => _post(new LoopInput(LoopInputKind.Readable, connection));
 
@@ -187,7 +192,7 @@ internal sealed class ClientTraffic
         }
 
         client.IsAttached = true;
-        _replica.Accept(client.Link, client.Connection.CertificateSubject);
+        _replica.Accept(client.Link, client.Connection.Certificate?.Subject);
         return true;
     }
 
@@ -283,6 +288,11 @@ internal sealed class ClientTraffic
     /// <summary>Sends the pending output of each listed connection, and closes those that the replica has marked for closing.</summary>
     public void SendDirty(List<ClientLink> dirty)
     {
+        // Abort instead of closing gracefully, so that a revoked client receives nothing more. Its session stays until it expires, because
+        // the client may resume it with a renewed certificate.
+        if (Revocations.Refresh())
+            _clients.Values.Where(client => IsRevoked(client.Connection)).ToList().ForEach(Abort);
+
         foreach (ClientLink link in dirty)
             Flush((ConnectedClient)link.Owner!);
 
