@@ -1,6 +1,7 @@
 using System.Reactive;
 using System.Reactive.Linq;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
@@ -8,13 +9,17 @@ namespace Coordination.Recipes;
 /// Keeps background work alive. A failure of any type is logged, shown in the client's health check and retried. Only cancellation or a
 /// closed client ends the work. Disposal removes the failure from the health check.
 /// </summary>
+/// <param name="client">The client whose health check shows a failure, or null to only log it.</param>
 /// <param name="subject">The work as the start of a sentence, with its path: "The election at /leaders/mail".</param>
 /// <param name="log">Logs a failure. It is not called while the same failure repeats.</param>
-internal sealed class BackgroundLoop(ICoordinationClient client, TimeProvider time, string subject, Action<Exception> log) : IDisposable
+internal sealed class BackgroundLoop(ICoordinationClient? client, TimeProvider time, string subject, Action<Exception> log) : IDisposable
 {
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly HealthProblem _problem = new(client);
+    private readonly HealthProblem? _problem = client is null ? null : new(client);
+
+    /// <summary>The latest failure, or null if the work has succeeded since.</summary>
+    public Exception? Failure { get; private set; }
 
     /// <summary>Whether a failure means that the client is closed permanently, and not that some other object was disposed.</summary>
     public static bool IsClientClosed(Exception failure) => failure switch
@@ -38,10 +43,8 @@ internal sealed class BackgroundLoop(ICoordinationClient client, TimeProvider ti
             catch (Exception e) when (!IsClientClosed(e))
             {
                 stop.ThrowIfCancellationRequested();
-                Failed(e);
+                await PauseAsync(e, stop);
             }
-
-            await Task.Delay(RetryDelay, time, stop);
         }
     }
 
@@ -72,18 +75,31 @@ internal sealed class BackgroundLoop(ICoordinationClient client, TimeProvider ti
     /// <summary>Reports a failure. Call it directly only from a loop that schedules its own retries.</summary>
     public void Failed(Exception failure)
     {
-        if (_problem.Report($"{subject} failed: {Describe(failure)}."))
+        if (Failure is not { } previous || Describe(previous) != Describe(failure))
             log(failure);
+        Failure = failure;
+        _problem?.Report($"{subject} failed: {Describe(failure)}.");
     }
 
-    public void Succeeded() => _problem.Clear();
+    /// <summary>Reports a failure and waits until the next attempt is due.</summary>
+    public Task PauseAsync(Exception failure, CancellationToken stop)
+    {
+        Failed(failure);
+        return Task.Delay(RetryDelay, time, stop);
+    }
 
-    public void Dispose() => _problem.Dispose();
+    public void Succeeded()
+    {
+        Failure = null;
+        _problem?.Clear();
+    }
+
+    public void Dispose() => _problem?.Dispose();
 
     // Omits the message, which can contain secrets, and the exception's path, which can differ in every attempt.
     private static string Describe(Exception failure) => failure switch
     {
-        AccessDeniedException => "access is denied",
+        CoordinationException { Code: ErrorCode.NoAuth } => "access is denied",
         CoordinationException error => error.Code.ToString(),
         _ => failure.GetType().Name,
     };
