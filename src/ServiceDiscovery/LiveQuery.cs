@@ -1,6 +1,6 @@
-using System.Reactive;
 using System.Reactive.Linq;
 using Coordination.Client;
+using Coordination.Recipes;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.ServiceDiscovery;
@@ -11,23 +11,25 @@ internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, T
     /// Gets the clock for retries. The host's clock is not used, because a test's frozen clock would keep a rejected watch from recovering.
     /// </summary>
     public TimeProvider RetryTime { get; init; } = TimeProvider.System;
+
+    /// <summary>Gets the client whose health check shows a failed watch, or null to only log it.</summary>
+    public ICoordinationClient? Client { get; init; }
 }
 
-/// <summary>A subscription that is retried if the server rejects it. Callers wait only a limited time for its first value.</summary>
+/// <summary>A subscription that is retried if it fails. Callers wait only a limited time for its first value.</summary>
 internal sealed partial class LiveQuery : IDisposable
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _path;
     private readonly WatchSettings _settings;
+    private readonly BackgroundLoop _loop;
     private IDisposable? _subscription;
-    private bool _isRefused;
 
     private LiveQuery(string path, WatchSettings settings)
     {
         _path = path;
         _settings = settings;
+        _loop = new(settings.Client, settings.RetryTime, $"Service discovery at {path}", e => WatchRefused(settings.Logger, path, e.Message));
         Loaded = WaitForResultAsync();
     }
 
@@ -37,18 +39,14 @@ internal sealed partial class LiveQuery : IDisposable
     public static LiveQuery Start<T>(string path, WatchSettings settings, Func<IObservable<T>> source, Action<T> update)
     {
         LiveQuery query = new(path, settings);
-        query._subscription = Observable.Defer(source)
-            .RetryWhen(errors => errors.SelectMany(error => error is CoordinationException and not AuthenticationFailedException
-                ? query.Retry(error)
-                : Observable.Throw<Unit>(error)))
+        query._subscription = query._loop.Retry(Observable.Defer(source), _ => query._answered.TrySetResult())
             .Subscribe(
                 value =>
                 {
                     update(value);
-                    query._isRefused = false;
                     query._answered.TrySetResult();
                 },
-                query.Report,
+                _ => query._answered.TrySetResult(),
                 () => query._answered.TrySetResult());
         return query;
     }
@@ -56,6 +54,7 @@ internal sealed partial class LiveQuery : IDisposable
     public void Dispose()
     {
         _subscription?.Dispose();
+        _loop.Dispose();
         _answered.TrySetResult();
     }
 
@@ -66,20 +65,6 @@ internal sealed partial class LiveQuery : IDisposable
     [LoggerMessage(2, LogLevel.Warning,
         "Cannot watch {Path}, so service discovery misses its changes. Check the client's credentials and READ permission. {Reason}")]
     private static partial void WatchRefused(ILogger logger, string path, string reason);
-
-    private IObservable<Unit> Retry(Exception error)
-    {
-        Report(error);
-        return Observable.FromAsync(token => Task.Delay(RetryDelay, _settings.RetryTime, token));
-    }
-
-    private void Report(Exception error)
-    {
-        if (!_isRefused && error is not ObjectDisposedException)
-            WatchRefused(_settings.Logger, _path, error.Message);
-        _isRefused = true;
-        _answered.TrySetResult();
-    }
 
     private async Task WaitForResultAsync()
     {

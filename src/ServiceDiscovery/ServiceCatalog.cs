@@ -28,10 +28,12 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
     public ServiceCatalog(ICoordinationClient client, IServiceDirectory directory, WatchSettings settings)
     {
         _directory = directory;
-        _settings = settings;
+        _settings = settings with { Client = client };
+
+        // With a shared path, the application may have no access to its base path, so a failure there does not affect its health.
         _queries = new(() => client.SharedServices is { } shared
-            ? [WatchNames(client, settings.BasePath), WatchNames(shared.Client, shared.Path)]
-            : [WatchNames(client, settings.BasePath)]);
+            ? [WatchNames(client, settings.BasePath, settings), WatchNames(shared.Client, shared.Path, _settings)]
+            : [WatchNames(client, settings.BasePath, _settings)]);
     }
 
     /// <summary>
@@ -95,8 +97,8 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         Array.ForEach(watches, static watch => watch.Dispose());
     }
 
-    private LiveQuery WatchNames(ICoordinationClient client, ZnodePath path) =>
-        LiveQuery.Start(path.Value, _settings, () => client.ObserveChildren(path), view => Update(client, view));
+    private LiveQuery WatchNames(ICoordinationClient client, ZnodePath path, WatchSettings settings) =>
+        LiveQuery.Start(path.Value, settings, () => client.ObserveChildren(path), view => Update(client, view));
 
     private void Update(ICoordinationClient client, ChildrenView view)
     {

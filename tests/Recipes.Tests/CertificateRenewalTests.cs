@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Client;
 using Coordination.Server;
@@ -34,6 +35,8 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
             TimeProvider = new FakeTimeProvider(),
             Configure = options =>
             {
+                options.Security.SaslUsers["orders"] = "secret";
+                options.Security.SuperSubject = "CN=admin";
                 options.Tls.OnClientPort = true;
                 options.Tls.Certificate = _authority.Issue("CN=localhost", use: TestAuthority.ServerUse);
                 options.Tls.TrustedRoots.Add(_authority.Root);
@@ -51,10 +54,12 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         _files.Dispose();
     }
 
-    [Fact]
-    public async Task Renewal_under_load_fails_no_request_and_keeps_the_session_its_locks_and_its_watches()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Renewal_under_load_fails_no_request_and_keeps_the_session_its_locks_and_its_watches(bool usesSasl)
     {
-        await using CoordinationClient client = await ConnectAsync();
+        await using CoordinationClient client = await ConnectAsync(usesSasl: usesSasl);
         await using IDistributedLockHandle handle = await client.CreateLock("/lock").AcquireAsync();
         await client.CreateAsync("/counter");
         Task seen = client.ObserveTree("/tree").FirstAsync(static change => change.After is not null).ToTask();
@@ -106,6 +111,26 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         Assert.NotEqual(accepted, _presented);
         Assert.Equal(session, client.Session.Id);
         await Eventually.HoldsAsync(() => HealthProblem.Of(client).Length == 0, () => "The client is still degraded.");
+    }
+
+    [Fact]
+    public async Task A_revoked_client_names_its_certificate_and_resumes_its_session_with_a_replacement()
+    {
+        await using CoordinationClient client = await ConnectAsync();
+        long session = client.Session.Id;
+        using X509Certificate2 own = X509Certificate2.CreateFromPemFile(Pem);
+        string key = Convert.ToHexStringLower(SHA256.HashData(own.PublicKey.ExportSubjectPublicKeyInfo()));
+        Write(_files.Combine("admin.pem"), subject: "CN=admin");
+        await using CoordinationClient admin = await ConnectAsync(_files.Combine("admin.pem"));
+
+        await admin.CreateOrSetAsync($"/zookeeper/revoked/{key}", "");
+
+        await Eventually.HoldsAsync(
+            () => client.ConnectionProblem?.Contains($"revoked, expired or not trusted. In that case, replace {Pem}", StringComparison.Ordinal) == true,
+            () => $"The problem is '{client.ConnectionProblem}'.");
+        Write(Pem);
+        await LoggedAsync(Switched);
+        Assert.Equal(session, client.Session.Id);
     }
 
     [Fact]
@@ -166,13 +191,14 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         Assert.Null(await other.ExistsAsync("/here"));
     }
 
-    private async Task<CoordinationClient> ConnectAsync()
+    private async Task<CoordinationClient> ConnectAsync(string? file = null, bool usesSasl = false)
     {
         CoordinationClient client = TestClient.From(
             new()
             {
                 ConnectionString = _link.ConnectionString,
-                Tls = new() { Enabled = true, CertificateFile = Pem, AuthoritiesFile = _files.Combine("ca.pem") },
+                Sasl = usesSasl ? new() { Mechanism = SaslMechanism.DigestMd5, UserName = "orders", Password = "secret" } : new(),
+                Tls = new() { Enabled = true, CertificateFile = file ?? Pem, AuthoritiesFile = _files.Combine("ca.pem") },
             },
             new()
             {

@@ -36,7 +36,10 @@ public static class CoordinationHttpClientBuilderExtensions
             return builder;
 
         builder.Services.AddKeyedSingleton(name, (services, _) => new ServiceRouter(
-            Directory(services, serviceKey), services.OptionsNamed<ServicePickerOptions>(name), services.GetService<TimeProvider>() ?? TimeProvider.System));
+            Directory(services, serviceKey),
+            services.OptionsNamed<ServicePickerOptions>(name),
+            services.GetService<TimeProvider>() ?? TimeProvider.System,
+            serviceKey is null ? services.GetService<RecipeContext>() : services.GetKeyedService<RecipeContext>(serviceKey)));
 
         // PostConfigure runs after all other HttpClient configuration, so it also adjusts a primary handler that is set later.
         builder.Services.PostConfigure<HttpClientFactoryOptions>(name, static o => o.HttpMessageHandlerBuilderActions.Add(HandlerPipeline.Adjust));

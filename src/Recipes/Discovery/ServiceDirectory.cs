@@ -50,12 +50,14 @@ internal sealed class ServiceDirectory(RecipeContext context, ZnodePath basePath
     public IServicePicker CreatePicker(string service, PickStrategy strategy = PickStrategy.RoundRobin) =>
         CreatePicker(service, new ServicePickerOptions { Strategy = strategy });
 
-    public IServicePicker CreatePicker(string service, ServicePickerOptions options) => CreatePicker(Observe(service), options);
+    public IServicePicker CreatePicker(string service, ServicePickerOptions options) => CreatePicker(service, Observe(service), options);
 
-    public IServicePicker CreatePicker(IObservable<ServiceSnapshot> snapshots, ServicePickerOptions options)
+    public IServicePicker CreatePicker(string service, IObservable<ServiceSnapshot> snapshots, ServicePickerOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return new ServicePicker(snapshots, options, context.Time, token => context.Client.ExistsAsync(basePath, token).AsTask());
+        return new ServicePicker(snapshots, options, context.Time, ProbeAsync, loop: ServicePicker.LoopFor(context, service));
+
+        Task ProbeAsync(CancellationToken token) => context.Client.ExistsAsync(basePath, token).AsTask();
     }
 
     /// <summary>

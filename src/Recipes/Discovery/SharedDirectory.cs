@@ -35,7 +35,7 @@ internal sealed class SharedDirectory(ServiceDirectory shared, ServiceDirectory 
     public IServicePicker CreatePicker(string service, PickStrategy strategy = PickStrategy.RoundRobin) =>
         CreatePicker(service, new ServicePickerOptions { Strategy = strategy });
 
-    public IServicePicker CreatePicker(string service, ServicePickerOptions options) => shared.CreatePicker(Observe(service), options);
+    public IServicePicker CreatePicker(string service, ServicePickerOptions options) => shared.CreatePicker(service, Observe(service), options);
 
     // Return a list itself where possible, because a picker applies only the difference between two lists of the same watch.
     private static IReadOnlyList<ServiceInstance> Union(IReadOnlyList<ServiceInstance> outside, IReadOnlyList<ServiceInstance> inside) =>

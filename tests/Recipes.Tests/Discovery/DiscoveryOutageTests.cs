@@ -132,6 +132,24 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_name_lookup_that_an_open_circuit_rejects_does_not_fail_the_requests()
+    {
+        IServiceDirectory directory = Substitute.For<IServiceDirectory>();
+#pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
+        directory.GetServicesAsync(Arg.Any<CancellationToken>())
+            .Returns(ValueTask.FromException<IReadOnlyList<string>>(new Polly.CircuitBreaker.BrokenCircuitException()));
+#pragma warning restore CA2012
+        ServiceInstance instance = new() { Name = Stock.Service, Id = "a", Address = "127.0.0.1", Port = 1 };
+        using System.Reactive.Subjects.BehaviorSubject<ServiceSnapshot> lists = new(new(Stock.Service, [instance], 0, Freshness.Live));
+        directory.Observe(Stock.Service).Returns(lists);
+        using var router = new ServiceRouter(directory, new(), _time);
+
+        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
+
+        Assert.Equal(instance, call.Instance);
+    }
+
+    [Fact]
     public async Task Last_known_instances_are_used_during_an_outage()
     {
         using var tree = new ScriptedTree();

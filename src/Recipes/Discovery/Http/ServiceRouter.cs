@@ -9,7 +9,8 @@ namespace Coordination.Recipes;
 /// Selects service instances for the requests of one named <see cref="HttpClient"/>. It keeps one picker for each combination of service,
 /// endpoint name and schemes. The pickers outlive the HTTP handlers, which <c>IHttpClientFactory</c> replaces every few minutes.
 /// </summary>
-internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOptions options, TimeProvider time) : IDisposable
+internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOptions options, TimeProvider time, RecipeContext? context = null)
+    : IDisposable
 {
     /// <summary>How long a request waits for a service that has no instances. It covers a quick restart of the service.</summary>
     private static readonly TimeSpan InstanceWaitTimeout = TimeSpan.FromSeconds(5);
@@ -78,7 +79,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
 
     public ServicePicker PickerOf(string service, LogicalAddress address) => _pickers.GetOrAdd(
         (service, address.Host, string.Join('+', address.Schemes)),
-        _ => new(() => new(Observe(service, address), options, time, token => directory.GetServicesAsync(token).AsTask(), address.Fits))).Value;
+        _ => new(() => new(Observe(service, address), options, time, ProbeAsync, address.Fits, ServicePicker.LoopFor(context, service)))).Value;
 
     /// <summary>Returns the circuit breaker of a call's instance. The breaker lives as long as the instance is registered.</summary>
     public InstanceBreaker BreakerOf(ServicePicker.Call call) =>
@@ -94,6 +95,8 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         ? $"{TimeoutText.After(InstanceWaitTimeout)} waiting for an instance of service '{address.Host}' with an "
             + $"{string.Join(" or ", address.Schemes)} port. Check that the service is registered (names are case-insensitive)."
         : $"Cannot look up service '{address.Service}' because no coordination server is reachable. {outage.Message}";
+
+    private async Task ProbeAsync(CancellationToken cancellationToken) => await directory.GetServicesAsync(cancellationToken);
 
     private IObservable<ServiceSnapshot> Observe(string service, LogicalAddress address) =>
         options.AllowMixedSchemes || address.Schemes.Length == 1

@@ -7,6 +7,7 @@ namespace Coordination.Recipes;
 internal sealed class ServicePicker : IServicePicker
 {
     private readonly IDisposable _subscription;
+    private readonly BackgroundLoop _loop;
     private readonly PickRule _rule;
     private readonly TimeProvider _time;
     private readonly TimeSpan _downTime;
@@ -22,12 +23,14 @@ internal sealed class ServicePicker : IServicePicker
     /// <summary>Starts watching a service.</summary>
     /// <param name="probe">A read that throws <see cref="ConnectionUnavailableException"/> during an outage.</param>
     /// <param name="accepts">An additional filter for instances.</param>
+    /// <param name="loop">Retries and reports a failed watch. The picker disposes it. By default, failures reach only its callers.</param>
     public ServicePicker(
         IObservable<ServiceSnapshot> snapshots,
         ServicePickerOptions options,
         TimeProvider time,
         Func<CancellationToken, Task> probe,
-        Func<ServiceInstance, bool>? accepts = null)
+        Func<ServiceInstance, bool>? accepts = null,
+        BackgroundLoop? loop = null)
     {
         _rule = PickRule.Of(ServicePickerOptions.Checked(options));
         _time = time;
@@ -35,10 +38,13 @@ internal sealed class ServicePicker : IServicePicker
         _probe = new(probe, time);
         _candidates = new(accepts);
         Task loaded = NextChange();
-        _subscription = snapshots.RetryRefused(Fail, time)
+        _loop = loop ?? new(client: null, time, "Watching a service", static _ => { });
+        _subscription = _loop.Retry(snapshots, Fail)
             .Subscribe(Update, Fail, () => Fail(new ObjectDisposedException(nameof(ICoordinationClient))));
         _ = DetectInitialOutageAsync(loaded);
     }
+
+    public static BackgroundLoop? LoopFor(RecipeContext? context, string service) => context?.Loop($"Watching the service '{service}'");
 
     /// <summary>Whether the list has been loaded and the client is connected.</summary>
     public bool IsCurrent
@@ -78,6 +84,7 @@ internal sealed class ServicePicker : IServicePicker
     {
         _disposed = true;
         _subscription.Dispose();
+        _loop.Dispose();
         Fail(new ObjectDisposedException(nameof(IServicePicker)));
     }
 

@@ -6,7 +6,7 @@ namespace Coordination.Client.Tests;
 public sealed class ApacheTlsTests : TlsClientSetup
 {
     [Fact]
-    public async Task The_client_connects_to_Apache_over_TLS()
+    public async Task The_client_connects_to_Apache_over_TLS_and_switches_to_a_renewed_certificate()
     {
         Peers.Require(Peer.Apache);
         string keyStore = Files.Combine("server.pem");
@@ -36,6 +36,19 @@ public sealed class ApacheTlsTests : TlsClientSetup
             options.ConnectTimeout = options.OperationTimeout = TimeSpan.FromSeconds(60);
         });
 
+        await UseAsync(client);
+
+        // Each connection has its own SessionInfo.
+        SessionInfo first = client.Session;
+        WriteClient("client.pem");
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => client.SetAsync("/", "x", null, Cancellation).AsTask()));
+                return client.Session != first;
+            },
+            () => "The client did not reconnect.");
+        Assert.Equal(first.Id, client.Session.Id);
         await UseAsync(client);
     }
 }
