@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.DataProtection;
 using Coordination.Protocol;
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.Logging;
@@ -30,12 +31,38 @@ public static class CoordinationDataProtectionExtensions
         object? key = builder.ServiceKey;
         builder.Services.AddDataProtection();
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider>((options, services) =>
+        {
+            ApplicationName.WarnIfMissing(services, LoggerOf(services));
             options.XmlRepository = new ZnodeXmlRepository(
                 key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key),
                 keys,
                 services.GetService<TimeProvider>() ?? TimeProvider.System,
-                LoggerOf(services)));
+                LoggerOf(services));
+        });
+        if (BuildTool.Current is not null)
+            builder.Services.AddDataProtection().DisableAutomaticKeyGeneration();
         ReloadForUnknownKeys(builder.Services);
+        return builder;
+    }
+
+    /// <summary>
+    /// Stores Data Protection keys in znodes and names the application, so that its instances can read each other's cookies and tokens
+    /// even if they run in different folders.
+    /// </summary>
+    /// <remarks>
+    /// Unlike <c>SetApplicationName</c>, this method keeps the cookies valid that an instance in the same folder issued without a name.
+    /// By default, only the ACL of the znodes protects the keys.
+    /// </remarks>
+    /// <param name="builder">The client builder.</param>
+    /// <param name="applicationName">The name that all instances share. Changing it invalidates their cookies and tokens.</param>
+    /// <param name="path">The path of the znode under which the keys are stored.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    public static ICoordinationBuilder PersistDataProtectionKeys(
+        this ICoordinationBuilder builder, string applicationName, string path = "/data-protection/keys")
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(applicationName);
+        builder.PersistDataProtectionKeys(path: path);
+        ApplicationName.Set(builder.Services, applicationName);
         return builder;
     }
 
@@ -51,6 +78,9 @@ public static class CoordinationDataProtectionExtensions
         collection[collection.IndexOf(registered)] = ServiceDescriptor.Singleton<IKeyRingProvider>(services =>
         {
             IKeyRingProvider Create() => services.GetRequiredKeyedService<IKeyRingProvider>(key);
+            if (BuildTool.Current is { UsesConfiguration: false } tool)
+                return new UnavailableKeyRing(tool);
+
             return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository is ZnodeXmlRepository repository
                 ? new ReloadingKeyRingProvider(Create, repository, LoggerOf(services))
                 : Create();
