@@ -79,7 +79,8 @@ internal sealed class RequestLocks
                 Link(context, handle);
             }
         }
-        catch (CoordinationException e) when (e.Code is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.NotReadOnly)
+        catch (Exception e) when (e is Polly.ExecutionRejectedException
+            or CoordinationException { Code: ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.NotReadOnly })
         {
             // The exception lists the servers' addresses, which a response must not reveal. The client logs them.
             return Problem(StatusCodes.Status503ServiceUnavailable, "Locks are unavailable.", "The request was not processed. Try again later.");

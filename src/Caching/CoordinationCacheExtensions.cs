@@ -37,6 +37,9 @@ public static class CoordinationCacheExtensions
             throw new InvalidOperationException("AddCacheInvalidation was already called. An application has one HybridCache, so call it once.");
 
         services.AddHybridCache();
+        if (BuildTool.Current is not null)
+            return builder;
+
         services.AddOptions<CacheInvalidationOptions>().Configure(options => configure?.Invoke(options));
         services.PostConfigure<HybridCacheOptions>(static options =>
             options.MaximumKeyLength = int.CreateSaturating((long)options.MaximumKeyLength + InvalidatingCache.SuffixLength));

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Caching;
@@ -137,7 +138,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
                 static _ => { });
             await WatchRepeatedlyAsync(stop);
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        catch (Exception e) when (e is OperationCanceledException || BackgroundLoop.IsClientClosed(e))
         {
             // The container or the client was disposed.
         }
@@ -150,22 +151,22 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
 
     private async Task WatchRepeatedlyAsync(CancellationToken stop)
     {
-        bool isReported = false;
+        using var loop = new BackgroundLoop(client, time, $"Cache invalidation at {root}", error => WatchFailed(logger, error, root.Value));
         while (true)
         {
             try
             {
                 if (_needsGeneration)
                     await StartGenerationAsync(stop);
-                if (!await WatchAsync(stop))
+                if (!await WatchAsync(loop, stop))
                     return;
-                (_state, _needsGeneration, isReported) = (new(), true, false);
+                (_state, _needsGeneration) = (new(), true);
             }
-            catch (CoordinationException e)
+            catch (Exception e) when (!BackgroundLoop.IsClientClosed(e))
             {
-                if (!isReported || _state.IsLoaded)
-                    WatchFailed(logger, e, root.Value);
-                (_state, isReported) = (new(), true);
+                stop.ThrowIfCancellationRequested();
+                _state = new();
+                loop.Failed(e);
                 _firstLoad.TrySetResult();
                 await Task.Delay(RetryDelay, time, stop);
             }
@@ -183,7 +184,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
             // Check the read permission explicitly, because the tree watch silently skips znodes that it cannot read.
             await client.TryGetAsync(PathOf(Buckets.All), stop);
         }
-        catch (CoordinationException)
+        catch
         {
             _needsGeneration = true;
             throw;
@@ -191,7 +192,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
     }
 
     /// <returns>True if removals may have been lost, so that old entries could reappear. False if the client was disposed.</returns>
-    private async Task<bool> WatchAsync(CancellationToken stop)
+    private async Task<bool> WatchAsync(BackgroundLoop loop, CancellationToken stop)
     {
         RemovalState state = _state;
         await foreach (TreeChange change in client.WatchTreeAsync(root, new() { MaxDepth = 1 }, stop))
@@ -208,6 +209,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
             {
                 if (state.ZxidOf(Buckets.All) == 0)
                     return true;
+                loop.Succeeded();
                 (state.IsCurrent, state.IsLoaded) = (true, true);
                 _firstLoad.TrySetResult();
             }

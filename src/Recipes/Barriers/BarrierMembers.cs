@@ -177,7 +177,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
             await context.Client.DeleteAsync(Own, expectedVersion: null, Guaranteed, CancellationToken.None);
             await DeleteReadyAsync(CancellationToken.None);
         }
-        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        catch (Exception e) when (e is not ObjectDisposedException)
         {
             context.Logger.ReleaseUnconfirmed(Own, e);
         }

@@ -37,6 +37,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
     /// <summary>Checks that the znode has not been replaced. Retries until a server responds or the client is closed.</summary>
     private async Task<bool> IsStillOwnedAsync()
     {
+        using BackgroundLoop loop = context.Loop($"Deleting {path}");
         while (true)
         {
             try
@@ -52,6 +53,10 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
                 if (RetryRules.IsWriteRejection(e))
                     _refused.TrySetResult();
                 await Task.Delay(RetryDelay, context.Time);
+            }
+            catch (Exception e) when (RetryRules.IsUnexpected(e))
+            {
+                await loop.PauseAsync(e, CancellationToken.None);
             }
         }
     }

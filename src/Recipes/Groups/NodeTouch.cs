@@ -19,23 +19,41 @@ internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        using var loop = new BackgroundLoop(
+            context.Client, context.Time, $"Renewing {path}", error => context.Logger.RegistrationFailed(_touch, timeToLive / 8, error));
         try
         {
             TimeSpan pause = timeToLive / 2;
             while (true)
             {
                 await Task.Delay(pause < LongestPause ? pause : LongestPause, context.Time, cancellationToken);
-                pause = await TryTouchAsync(cancellationToken) ? timeToLive / 2 : timeToLive / 8;
+                pause = await TryTouchAsync(loop, cancellationToken) ? timeToLive / 2 : timeToLive / 8;
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        catch (Exception e) when (e is OperationCanceledException || BackgroundLoop.IsClientClosed(e))
         {
             // The handle has stopped maintaining the znode.
         }
     }
 
     /// <returns>False if the touch failed and must be retried before the znode expires.</returns>
-    private async Task<bool> TryTouchAsync(CancellationToken cancellationToken)
+    private async Task<bool> TryTouchAsync(BackgroundLoop loop, CancellationToken cancellationToken)
+    {
+        try
+        {
+            bool isTouched = await TrySetAsync(cancellationToken) || await TryCreateAsync(cancellationToken);
+            loop.Succeeded();
+            return isTouched;
+        }
+        catch (Exception e) when (!BackgroundLoop.IsClientClosed(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            loop.Failed(e);
+            return false;
+        }
+    }
+
+    private async Task<bool> TrySetAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -44,11 +62,6 @@ internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan 
         }
         catch (ZnodeNotFoundException)
         {
-            return await TryCreateAsync(cancellationToken);
-        }
-        catch (CoordinationException e)
-        {
-            context.Logger.RegistrationFailed(_touch, timeToLive / 8, e);
             return false;
         }
     }
@@ -60,11 +73,9 @@ internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan 
             await context.Client.CreateAsync(_touch, default, _create, cancellationToken);
             return true;
         }
-        catch (CoordinationException e)
+        catch (CoordinationException e) when (e is ZnodeExistsException or ZnodeNotFoundException)
         {
             // Another client created the child first, or the parent is missing. Neither needs handling here.
-            if (e is not (ZnodeExistsException or ZnodeNotFoundException))
-                context.Logger.RegistrationFailed(_touch, timeToLive / 8, e);
             return e is ZnodeExistsException;
         }
     }

@@ -51,7 +51,7 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
         {
             claim.Suspect(data);
             cancellationToken.ThrowIfCancellationRequested();
-            if (e is OutcomeUnknownException && !IsFirstLoss())
+            if (e is OperationCanceledException || (e is OutcomeUnknownException && !IsFirstLoss()))
                 throw;
             return false;
         }

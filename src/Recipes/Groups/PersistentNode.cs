@@ -10,8 +10,8 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class PersistentNode : IPersistentNode
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
+    // Under a build tool, the handle writes nothing, and its waits return at once so that they cannot hang the build.
+    private readonly bool _isInert = BuildTool.Current is not null;
     private readonly RecipeContext _context;
     private readonly PersistentNodeOptions _options;
     private readonly Channel<bool> _wake = SignalChannel.Create();
@@ -37,7 +37,8 @@ internal sealed class PersistentNode : IPersistentNode
         {
             ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1), nameof(options));
             options = options with { Ephemeral = false };
-            _ = Task.Run(() => new NodeTouch(context, path, timeToLive).RunAsync(_stop.Token));
+            if (!_isInert)
+                _ = Task.Run(() => new NodeTouch(context, path, timeToLive).RunAsync(_stop.Token));
         }
 
         _options = options;
@@ -47,7 +48,7 @@ internal sealed class PersistentNode : IPersistentNode
         _desired = Copy(data);
         Status = new(context.Logger.SubscriberThrew);
         PublishStatus(new(PersistentNodeState.Pending));
-        _loop = InBackgroundAsync(RunAsync);
+        _loop = _isInert ? Task.CompletedTask : InBackgroundAsync(RunAsync);
     }
 
     public ZnodePath Path { get; }
@@ -71,13 +72,15 @@ internal sealed class PersistentNode : IPersistentNode
         }
 
         Wake();
-        await settled.WaitAsync(cancellationToken);
+        if (!_isInert)
+            await settled.WaitAsync(cancellationToken);
     }
 
     public async ValueTask WaitUntilPresentAsync(CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        await Status.WaitForAsync(static status => status.State == PersistentNodeState.Present, cancellationToken);
+        if (!_isInert)
+            await Status.WaitForAsync(static status => status.State == PersistentNodeState.Present, cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
@@ -142,7 +145,7 @@ internal sealed class PersistentNode : IPersistentNode
             if (_options.TimeToLive is null && _mayBeOwned)
                 await _end.RunAsync();
         }
-        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        catch (Exception e) when (e is not ObjectDisposedException)
         {
             _context.Logger.ReleaseUnconfirmed(Path, e);
         }
@@ -165,15 +168,19 @@ internal sealed class PersistentNode : IPersistentNode
 
     private async Task RunAsync()
     {
+        using var loop = new BackgroundLoop(
+            _context.Client,
+            _context.Time,
+            $"Registering {Path}",
+            error => _context.Logger.RegistrationFailed(Path, BackgroundLoop.RetryDelay, error));
         using IDisposable sessions = _context.Client.SessionChanges.Subscribe(OnSessionChange);
-        using IDisposable znode = _context.Client.Observe(Path)
-            .RetryRefused(_ => Wake(), _context.Time)
+        using IDisposable znode = _context.KeepWatching(Path, _context.Client.Observe(Path), _ => Wake())
             .Subscribe(_ => Wake(), static _ => { }, Wake);
         Wake();
         try
         {
             await foreach (bool _ in _wake.Reader.ReadAllAsync(_stop.Token))
-                await ReconcileSafelyAsync();
+                await ReconcileSafelyAsync(loop);
         }
         catch (OperationCanceledException)
         {
@@ -200,7 +207,7 @@ internal sealed class PersistentNode : IPersistentNode
         }
     }
 
-    private async Task ReconcileSafelyAsync()
+    private async Task ReconcileSafelyAsync(BackgroundLoop loop)
     {
         byte[] desired;
         lock (_gate)
@@ -210,21 +217,22 @@ internal sealed class PersistentNode : IPersistentNode
         {
             if (await ReconcileAsync(desired, _stop.Token))
             {
+                loop.Succeeded();
                 Settle(desired);
                 return;
             }
 
             error = new ZnodeExistsException(Path);
         }
-        catch (CoordinationException e)
+        catch (Exception e) when (e is AuthenticationFailedException || !BackgroundLoop.IsClientClosed(e))
         {
-            _context.Logger.RegistrationFailed(Path, RetryDelay, e);
+            _stop.Token.ThrowIfCancellationRequested();
             error = e;
         }
 
         if (_published?.Error?.GetType() != error.GetType())
             PublishStatus(new(PersistentNodeState.Pending, error));
-        await Task.Delay(RetryDelay, _context.Time, _stop.Token);
+        await loop.PauseAsync(error, _stop.Token);
         Wake();
     }
 

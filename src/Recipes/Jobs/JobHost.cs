@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes;
@@ -18,7 +19,8 @@ internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLi
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        _running = [.. runners.Select(runner => (runner, runner.Start(_stop.Token)))];
+        if (BuildTool.Current is null)
+            _running = [.. runners.Select(runner => (runner, runner.Start(_stop.Token)))];
         return Task.CompletedTask;
     }
 

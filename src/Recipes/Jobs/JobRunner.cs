@@ -12,7 +12,6 @@ internal sealed class JobRunner
 {
     /// <summary>The longest random delay before trying the lock. Without the delay, the fastest instance would run every job.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
 
     private readonly RecipeContext _context;
@@ -23,7 +22,8 @@ internal sealed class JobRunner
     private readonly JobExecutor _executor;
     private readonly DistributedLock _lock;
     private readonly string _identity;
-    private volatile string? _problem;
+    private readonly BackgroundLoop _steps;
+    private readonly BackgroundLoop _watching;
     private DateTimeOffset? _testStart;
     private bool _hasRegistered;
     private bool _isStandingBy;
@@ -39,6 +39,9 @@ internal sealed class JobRunner
         _clock = new(context.Time, options.TimeProvider);
         _watch = new(context, store, _clock);
         _lock = new(context, Name, store.LockPath, locks.AsPart());
+        (_steps, _watching) = (NewLoop(), NewLoop());
+
+        BackgroundLoop NewLoop() => new(context.Client, context.Time, $"Scheduling {store.Path}", error => context.Logger.JobBlocked(Name, error));
     }
 
     public string Name => _store.Path.Name;
@@ -57,8 +60,8 @@ internal sealed class JobRunner
     /// <summary>Describes what is wrong with the job, without a request to the servers. Returns null if the job is healthy.</summary>
     public string? Diagnose()
     {
-        if (_problem is { } problem)
-            return problem;
+        if ((_watching.Failure ?? _steps.Failure) is { } failure)
+            return failure is CoordinationException or InvalidDataException ? failure.Message : $"It cannot run: {failure.GetType().Name}.";
         if (_watch.View is not { } view)
             return "Its state is unknown because the client is not connected.";
 
@@ -76,7 +79,9 @@ internal sealed class JobRunner
     {
         // Start a new trace for each run, instead of joining the trace of the host's startup.
         Activity.Current = null;
-        using (_watch.Start(Report))
+        using (_steps)
+        using (_watching)
+        using (_watch.Start(_watching))
         {
             while (!stopping.IsCancellationRequested)
             {
@@ -88,7 +93,7 @@ internal sealed class JobRunner
                 {
                     if (!stopping.IsCancellationRequested)
                         Report(e);
-                    await Task.Delay(FailureDelay, _context.Time, stopping).ConfigureAwait(RetryRules.NoThrow);
+                    await Task.Delay(BackgroundLoop.RetryDelay, _context.Time, stopping).ConfigureAwait(RetryRules.NoThrow);
                 }
             }
         }
@@ -139,7 +144,7 @@ internal sealed class JobRunner
             return true;
         }
 
-        _problem = null;
+        _steps.Succeeded();
         due = _isStandingBy || record!.Paused ? null : record.Next;
         return false;
     }
@@ -171,7 +176,8 @@ internal sealed class JobRunner
             before ??= record;
             return _rules.Advance(record, now, handle.FencingToken);
         });
-        (_problem, _testStart) = (null, null);
+        _steps.Succeeded();
+        _testStart = null;
         ScheduledJobRun? run = after?.RunOf(handle.FencingToken);
         if (before is not null && after is not null)
             LogChanges(before, after, run, now);
@@ -221,16 +227,13 @@ internal sealed class JobRunner
             _context.Logger.JobAhead(Name, last, _store.StatePath.Value);
     }
 
-    /// <summary>
-    /// Logs an error. A transient error is logged at debug level. Any other error is kept for the health check, and is not logged again
-    /// while it keeps recurring.
-    /// </summary>
+    /// <summary>Reports an error, except for a lost connection, which the client's log and health check already show.</summary>
     private void Report(Exception error)
     {
-        if (RetryRules.IsTransient(error))
+        if (error is CoordinationException && RetryRules.IsTransient(error))
             _context.Logger.WaitInterrupted(_store.Path, error);
-        else if (Interlocked.Exchange(ref _problem, error.Message) != error.Message)
-            _context.Logger.JobBlocked(Name, error);
+        else
+            _steps.Failed(error);
     }
 
     private async Task RegisterAsync(CancellationToken stopping)
@@ -240,6 +243,7 @@ internal sealed class JobRunner
         try
         {
             await _context.Client.CreateAsync(_store.InstancesPath / _rules.InstanceName, Encoding.UTF8.GetBytes(_identity), Ephemeral, stopping);
+            _steps.Succeeded();
         }
         catch (ZnodeExistsException)
         {

@@ -23,21 +23,14 @@ internal sealed class JobWatch(RecipeContext context, JobStore store, JobClock c
     /// <summary>The latest view, or null while the client is disconnected or may not read the job.</summary>
     public JobView? View => _view;
 
-    public IDisposable Start(Action<Exception> failed)
+    public IDisposable Start(BackgroundLoop loop)
     {
-        return Observable.CombineLatest(
-                context.Client.Observe(store.StatePath),
-                context.Client.ObserveChildren(store.LockPath),
-                context.Client.ObserveChildren(store.InstancesPath),
-                Combine)
-            .RetryRefused(Fail, context.Time)
-            .Subscribe(Publish, Fail);
-
-        void Fail(Exception error)
-        {
-            Publish(view: null);
-            failed(error);
-        }
+        IObservable<JobView?> views = Observable.CombineLatest(
+            context.Client.Observe(store.StatePath),
+            context.Client.ObserveChildren(store.LockPath),
+            context.Client.ObserveChildren(store.InstancesPath),
+            Combine);
+        return loop.Retry(views, _ => Publish(view: null)).Subscribe(Publish, _ => Publish(view: null));
     }
 
     /// <summary>Waits for a change, or until the given time. It can return earlier.</summary>

@@ -10,11 +10,10 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LeaderLatch : ILeaderLatch
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
     private readonly RecipeContext _context;
     private readonly ContenderQueue _queue;
     private readonly HoldRequest _request;
+    private readonly BackgroundLoop _joining;
     private readonly TimeSpan _maximumTerm;
     private readonly LatestValue<LeadershipChange> _changes;
     private readonly SemaphoreSlim _oneAtATime = new(1, 1);
@@ -33,7 +32,9 @@ internal sealed class LeaderLatch : ILeaderLatch
         _maximumTerm = options.MaximumTerm ?? Timeout.InfiniteTimeSpan;
         ParticipantId = options.ParticipantId ?? RecipeContext.DefaultIdentity;
         _queue = new(context, path, options.Layout == ElectionLayout.Selector ? QueueRules.Mutex() : QueueRules.Latch);
-        _request = new(context, _queue, RecipeNames.Latch, new(ParticipantId, traced: false), options.Policy);
+        _joining = new(
+            context.Client, context.Time, $"The election at {path}", error => context.Logger.ElectionFailed(path, BackgroundLoop.RetryDelay, error));
+        _request = new(context, _queue, RecipeNames.Latch, new(ParticipantId, traced: false), options.Policy) { Entered = _joining.Succeeded };
         _changes = new(context.Logger.SubscriberThrew);
         _disposedToken = _disposed.Token;
         _changes.Publish(new(LeadershipState.Idle));
@@ -52,6 +53,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposedToken);
         try
         {
+            await _context.StandByUnderBuildToolAsync(either.Token);
             await _oneAtATime.WaitAsync(either.Token);
             if (!either.IsCancellationRequested)
                 return await JoinAsync(either.Token);
@@ -113,6 +115,7 @@ internal sealed class LeaderLatch : ILeaderLatch
     private async Task DisposeOnceAsync()
     {
         await CallerContext.Leave();
+        _joining.Dispose();
         await _disposed.CancelAsync();
         if (Volatile.Read(ref _term) is { } term)
             await term.DisposeAsync();
@@ -168,21 +171,29 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     private async Task<LeaderTerm?> NextTermAsync(CancellationToken cancellationToken)
     {
-        while (true)
+        try
         {
-            try
-            {
-                return await WaitForLeadershipAsync(cancellationToken);
-            }
-            catch (ObjectDisposedException) when (_disposedToken.IsCancellationRequested)
-            {
-                return null;
-            }
-            catch (CoordinationException e) when (e is not AuthenticationFailedException)
-            {
-                _context.Logger.ElectionFailed(_queue.Path, RetryDelay, e);
-                await Task.Delay(RetryDelay, _context.Time, cancellationToken);
-            }
+            return await _joining.RetryAsync(() => TryLeadAsync(cancellationToken), cancellationToken);
+        }
+        finally
+        {
+            _joining.Succeeded();
+        }
+    }
+
+    /// <returns>Null if the latch is disposed.</returns>
+    private async Task<LeaderTerm?> TryLeadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            // Entering the queue counts as a recovery, so check first that the queue can also be read.
+            if (_joining.Failure is not null && !_disposedToken.IsCancellationRequested)
+                await _context.Client.NamesAsync(_queue.Path, cancellationToken);
+            return await WaitForLeadershipAsync(cancellationToken);
+        }
+        catch (ObjectDisposedException) when (_disposedToken.IsCancellationRequested)
+        {
+            return null;
         }
     }
 }

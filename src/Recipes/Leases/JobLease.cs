@@ -102,7 +102,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
                 catch (Exception e) when (unknownOutcome is not null && RetryRules.IsTransient(e))
                 {
                     // Keep retrying while the lease is held. After it is lost, stop waiting for the servers.
-                    if (e is ConnectionUnavailableException && lost.IsCancellationRequested)
+                    if (RetryRules.IsUnavailable(e) && lost.IsCancellationRequested)
                         throw new OutcomeUnknownException(
                             $"The connection was lost while completing the job {path}. If that was not recorded, the job may run again.",
                             path,

@@ -196,7 +196,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
                         _context, _path, TimeSpan.Zero, (now, token) => GatherAsync(acquisition, count, now, null, token), cancellationToken);
                 }
             }
-            catch (CoordinationException e)
+            catch (Exception e) when (e is CoordinationException || RetryRules.IsUnavailable(e))
             {
                 _context.Logger.WaitInterrupted(_path, e);
             }

@@ -51,7 +51,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
             // Servers with a full disk reject this transaction. Confirming each lock separately still works then.
             return await AllExistAsync(holds, cancellationToken);
         }
-        catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
+        catch (Exception e) when (e is CoordinationException or ObjectDisposedException || RetryRules.IsUnavailable(e))
         {
             return false;
         }

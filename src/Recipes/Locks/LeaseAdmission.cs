@@ -115,7 +115,7 @@ internal sealed class LeaseAdmission
                 if (next != watched)
                     watch.Disposable = Watch(watched = next);
             }
-            catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
+            catch (Exception)
             {
                 // Ignored: each waiter's own requests to the entry lock report or retry the same failure.
             }

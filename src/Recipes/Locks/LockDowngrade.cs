@@ -34,7 +34,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
                 {
                     return read = await TryAsync(write, sessionHold, cancellationToken);
                 }
-                catch (Exception e) when (e is ConnectionUnavailableException or OutcomeUnknownException && write.IsHeld)
+                catch (Exception e) when ((RetryRules.IsUnavailable(e) || e is OutcomeUnknownException) && write.IsHeld)
                 {
                     context.Logger.WaitInterrupted(readers.Path, e);
                     await Task.Delay(RetryDelay, context.Time, cancellationToken);

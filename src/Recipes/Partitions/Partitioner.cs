@@ -37,8 +37,10 @@ internal sealed class Partitioner : IPartitioner
         IPersistentNode member = _group.Join();
         try
         {
+            await _context.StandByUnderBuildToolAsync(cancellationToken);
             string[] names = [.. _partitions.Select(static partition => partition.Name)];
-            IObservable<ImmutableHashSet<string>> assignments = _group.Observe(() => new PartitionOwnership(_group.Path, member.Path.Name, names));
+            IObservable<ImmutableHashSet<string>> assignments =
+                _context.KeepWatching(_group.Path, _group.Observe(() => new PartitionOwnership(_group.Path, member.Path.Name, names)));
             await foreach (ImmutableHashSet<string> owned in assignments.ReadLatestAsync(static (_, newer) => newer, cancellationToken))
                 Divide(owned, shares, ending, work);
 
@@ -112,12 +114,13 @@ internal sealed class Partitioner : IPartitioner
     /// Acquires a partition's lock, or returns null if the client is disposed. The caller cannot simply catch
     /// <c>ObjectDisposedException</c>, because the application's delegate can throw it too.
     /// </summary>
-    private static async Task<LockHandle?> TryAcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
+    private async Task<LockHandle?> TryAcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        using BackgroundLoop loop = _context.Loop($"Acquiring a partition of {_group.Path.Parent}");
         try
         {
-            return (LockHandle)await guard.AcquireAsync(cancellationToken: cancellationToken);
+            return (LockHandle)await loop.RetryAsync(() => guard.AcquireAsync(cancellationToken: cancellationToken).AsTask(), cancellationToken);
         }
         catch (ObjectDisposedException)
         {

@@ -56,7 +56,7 @@ internal sealed class ForeignChildReport(ICoordinationClient client, ILogger log
 
             logger.ForeignChildren(path, foreign.Length, foreign[0]);
         }
-        catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
+        catch (Exception e)
         {
             logger.WaitInterrupted(path, e);
         }

@@ -112,7 +112,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
                 Lose(HoldLoss.Deleted);
             return exists == true && IsHeld;
         }
-        catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
+        catch (Exception e) when (e is CoordinationException or ObjectDisposedException || RetryRules.IsUnavailable(e))
         {
             return false;
         }
@@ -230,6 +230,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     /// <summary>Waits until the holder's znode is deleted. Transient errors are retried, so a failed read does not end the watch.</summary>
     private async Task WaitForDeletionAsync()
     {
+        using BackgroundLoop loop = _context.Loop($"Watching {Contender.Path}");
         while (true)
         {
             try
@@ -240,6 +241,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
             catch (Exception e) when (e is not SessionLostException && RetryRules.IsTransient(e))
             {
                 await Task.Delay(RetryRules.RetryDelay, _context.Time, _watch.Token);
+            }
+            catch (Exception e) when (RetryRules.IsUnexpected(e))
+            {
+                await loop.PauseAsync(e, _watch.Token);
             }
         }
     }

@@ -16,6 +16,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>A task to run in the background while the contender waits. When the wait ends, the task is canceled and awaited.</summary>
     public Func<Contender, CancellationToken, Task>? WhileWaiting { get; init; }
 
+    /// <summary>Called whenever the contender has entered the queue.</summary>
+    public Action? Entered { get; init; }
+
     /// <summary>Runs the attempt and records its metrics and trace span.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
@@ -52,6 +55,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 arrival = await Queue.EnterAsync(identity.Data(acquisition.Activity), cancellationToken);
                 failures = 0;
                 hasQueued = true;
+                Entered?.Invoke();
             }
             catch (SessionLostException) when (++failures < MaxConsecutiveEntries)
             {
@@ -144,7 +148,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         {
             // The wait is over.
         }
-        catch (CoordinationException e)
+        catch (Exception e) when (e is CoordinationException || RetryRules.IsUnavailable(e))
         {
             context.Logger.WaitInterrupted(Queue.Path, e);
         }

@@ -1,5 +1,7 @@
+using System.Reactive.Linq;
 using System.Reflection;
 using Coordination.Client;
+using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -26,6 +28,14 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     /// <summary>Creates a loop that logs its failures with the general event.</summary>
     public BackgroundLoop Loop(string subject) => new(Client, Time, subject, error => Logger.BackgroundWorkFailed(subject, error));
+
+    /// <summary>Keeps a watch alive with a loop that ends with the subscription. See <see cref="BackgroundLoop.Retry"/>.</summary>
+    public IObservable<T> KeepWatching<T>(ZnodePath path, IObservable<T> source, Action<Exception>? interrupted = null) =>
+        Observable.Using(() => Loop($"Watching {path}"), loop => loop.Retry(source, interrupted));
+
+    /// <summary>Under a build tool, waits until canceled, so that the caller never takes work from the application's real instances.</summary>
+    public Task StandByUnderBuildToolAsync(CancellationToken cancellationToken) =>
+        BuildTool.Current is null ? Task.CompletedTask : Task.Delay(Timeout.InfiniteTimeSpan, Time, cancellationToken);
 
     /// <summary>Returns a context whose lock znodes store the given application name, or the entry assembly's if there is none.</summary>
     public RecipeContext ForApplication(string? name) =>

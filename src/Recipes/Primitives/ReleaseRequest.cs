@@ -25,7 +25,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
             lock (_gate)
             {
                 if (!_stopped)
-                    _watch ??= context.Client.Observe(contender.Path).Subscribe(OnView, OnFailed);
+                    _watch ??= context.KeepWatching(contender.Path, context.Client.Observe(contender.Path)).Subscribe(OnView, OnFailed);
             }
 
             return _asked.Token;
@@ -90,7 +90,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         {
             await context.Client.TrySetAsync(contender.Path, contender.Data, version);
         }
-        catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
+        catch (Exception)
         {
             // The znode is gone, the session is lost or the write is denied. The identity is only diagnostic, so ignore the failure.
         }

@@ -22,6 +22,10 @@ internal static class RetryRules
         IsUnavailable(failure) || failure is OutcomeUnknownException or SessionLostException
             or CoordinationException { Code: ErrorCode.SessionMoved or ErrorCode.OperationTimeout or ErrorCode.ThrottledOp };
 
+    /// <summary>Whether a failure comes from the application's code, such as a Polly strategy or a decorator of the client.</summary>
+    public static bool IsUnexpected(Exception failure) =>
+        failure is not (CoordinationException or OperationCanceledException or ObjectDisposedException);
+
     /// <summary>
     /// Whether the servers rejected a write because of a full disk or a lost quorum. The write had no effect. This can last a long time, so
     /// a rejected cleanup is retried in the background instead of blocking its caller.

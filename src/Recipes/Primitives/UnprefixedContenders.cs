@@ -44,7 +44,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
                         mayExist = true;
                         return await context.Client.CreateAsync(path, data, options, cancellationToken);
                     }
-                    catch (CoordinationException e) when (e is ConnectionUnavailableException || RetryRules.IsWriteRejection(e))
+                    catch (Exception e) when (RetryRules.IsUnavailable(e) || RetryRules.IsWriteRejection(e))
                     {
                         // The create was rejected or never sent, so this attempt left no znode to search for.
                         mayExist = mayExistAlready;
@@ -75,7 +75,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
     /// the servers reject writes, the task fails and the retries continue in the background.
     /// </summary>
     public Task DeleteAsync(ZnodePath path, long czxid) =>
-        PendingRemovals.NoteAsync(context.Client, path.Parent, PersistAsync(() => DeleteOnceAsync(path, czxid)));
+        PendingRemovals.NoteAsync(context.Client, path.Parent, PersistAsync(path, () => DeleteOnceAsync(path, czxid)));
 
     /// <summary>
     /// Advances the parent's sequence counter by creating and deleting a placeholder. Without this, a create would keep failing if a child,
@@ -103,7 +103,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
     /// <summary>Observes a background cleanup, so that its failure does not raise UnobservedTaskException.</summary>
     private static async Task LeaveAsync(Task cleanUp) => await cleanUp.ConfigureAwait(RetryRules.NoThrow);
 
-    private Task SweepAsync(ZnodePath path, ReadOnlyMemory<byte> data) => PersistAsync(async () =>
+    private Task SweepAsync(ZnodePath path, ReadOnlyMemory<byte> data) => PersistAsync(path, async () =>
     {
         if (await FindAsync(path, data, CancellationToken.None) is { } left)
             await DeleteOnceAsync(left.Path, left.Stat.Czxid);
@@ -130,11 +130,12 @@ internal sealed class UnprefixedContenders(RecipeContext context)
     /// <summary>
     /// Retries a step until it succeeds. If the servers reject writes, the task fails and the retries continue in the background.
     /// </summary>
-    private async Task PersistAsync(Func<Task> step, TimeSpan delay = default)
+    private async Task PersistAsync(ZnodePath path, Func<Task> step, TimeSpan delay = default)
     {
         // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
         using IDisposable sessionHold = context.Client.HoldSession();
         await Task.Delay(delay, context.Time);
+        using BackgroundLoop loop = context.Loop($"Deleting {path}");
         while (true)
         {
             try
@@ -148,8 +149,12 @@ internal sealed class UnprefixedContenders(RecipeContext context)
             }
             catch (Exception e) when (RetryRules.IsWriteRejection(e))
             {
-                _ = LeaveAsync(PersistAsync(step, RetryRules.WriteRejectionDelay));
+                _ = LeaveAsync(PersistAsync(path, step, RetryRules.WriteRejectionDelay));
                 throw;
+            }
+            catch (Exception e) when (RetryRules.IsUnexpected(e))
+            {
+                await loop.PauseAsync(e, CancellationToken.None);
             }
         }
     }

@@ -9,6 +9,7 @@ internal static class ZnodeDeletion
     /// <summary>Waits until an existing znode is deleted. Throttled reads are retried, so server overload does not end the wait.</summary>
     public static async Task WaitUntilLostAsync(this RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
     {
+        using BackgroundLoop loop = context.Loop($"Watching {path}");
         while (true)
         {
             try
@@ -19,6 +20,10 @@ internal static class ZnodeDeletion
             catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp)
             {
                 await Task.Delay(RetryRules.RetryDelay, context.Time, cancellationToken);
+            }
+            catch (Exception e) when (RetryRules.IsUnexpected(e))
+            {
+                await loop.PauseAsync(e, cancellationToken);
             }
         }
     }

@@ -108,7 +108,7 @@ internal sealed class ItemLock : IAsyncDisposable
             if (!LostToken.IsCancellationRequested && _context.Client.Session.Id == _session.Id)
                 await _context.Client.DeleteAsync(Path, expectedVersion: null, options: null, _session.Lost);
         }
-        catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
+        catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e) || RetryRules.IsUnexpected(e))
         {
             await RemoveAsync(_context, Path, _mark);
         }
@@ -135,6 +135,7 @@ internal sealed class ItemLock : IAsyncDisposable
         // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
         using IDisposable sessionHold = context.Client.HoldSession();
         await Task.Delay(delay, context.Time);
+        using BackgroundLoop loop = context.Loop($"Deleting {path}");
         while (true)
         {
             try
@@ -161,6 +162,10 @@ internal sealed class ItemLock : IAsyncDisposable
                 // Access is denied, the client is closed or the session is lost. The end of the session deletes the znode.
                 context.Logger.ReleaseUnconfirmed(path, e);
                 return;
+            }
+            catch (Exception e) when (RetryRules.IsUnexpected(e))
+            {
+                await loop.PauseAsync(e, CancellationToken.None);
             }
         }
     }

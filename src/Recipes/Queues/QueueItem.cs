@@ -84,7 +84,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
                 _unknownOutcome = new("The session ended before the server responded.", Path, e);
                 break;
             }
-            catch (Exception e) when (_unknownOutcome is not null && (e is ConnectionUnavailableException || RetryRules.IsWriteRejection(e)))
+            catch (Exception e) when (_unknownOutcome is not null && (RetryRules.IsUnavailable(e) || RetryRules.IsWriteRejection(e)))
             {
                 // This attempt had no effect, but an earlier one may have succeeded.
                 break;

@@ -31,6 +31,7 @@ internal sealed class QueueReader : IDisposable
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     public async Task<QueueItem> NextAsync(CancellationToken cancellationToken)
     {
+        await _context.StandByUnderBuildToolAsync(cancellationToken);
         while (true)
         {
             try

@@ -70,7 +70,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             {
                 unknown ??= addition;
             }
-            catch (Exception e) when (unknown is not null && e is CoordinationException or OverflowException)
+            catch (Exception e) when (unknown is not null && (e is CoordinationException or OverflowException || RetryRules.IsUnavailable(e)))
             {
                 return unknown!.Result(CounterOutcome.Unknown);
             }

@@ -35,7 +35,10 @@ internal sealed class SharedValue<T> : ISharedValue<T>
             .Where(static view => view is not null)
             .Select(static view => view!)
             .TakeUntil(_disposed);
-        _subscription = context.Client.Observe(path).RetryRefused(Suspend, context.Time).Subscribe(Follow, Suspend);
+        _subscription = Observable.Using(
+                () => new BackgroundLoop(context.Client, context.Time, $"Watching {path}", error => context.Logger.ValueNotFollowed(path, error)),
+                loop => loop.Retry(context.Client.Observe(path), Suspend))
+            .Subscribe(Follow, Suspend);
     }
 
     public ZnodePath Path { get; }
@@ -191,7 +194,6 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     /// </summary>
     private void Suspend(Exception error)
     {
-        _context.Logger.ValueNotFollowed(Path, error);
         lock (_gate)
         {
             _followed = 0;

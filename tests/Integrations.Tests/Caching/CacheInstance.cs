@@ -5,6 +5,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 
@@ -27,7 +28,7 @@ internal sealed class CacheInstance : IAsyncDisposable
         if (shared is not null)
             services.AddSingleton<IDistributedCache>(shared);
         services.AddCoordination(options => client?.Invoke(options));
-        services.AddCoordination(connectionString).UseTestClock(ClientClock).AddCacheInvalidation("/cache", configure);
+        services.AddCoordination(connectionString).UseTestClock(ClientClock).AddHealthCheck().AddCacheInvalidation("/cache", configure);
         services.AddHybridCache(static options => options.MaximumKeyLength = 10);
         _services = services.BuildServiceProvider();
         Cache = _services.GetRequiredService<HybridCache>();
@@ -56,6 +57,9 @@ internal sealed class CacheInstance : IAsyncDisposable
     /// <summary>Waits until the instance stops bypassing its cache.</summary>
     public Task WaitUntilCachingAsync() => Eventually.HoldsAsync(
         async () => await GetAsync("probe", "cached") == await FindAsync("probe"), static () => "the cache is bypassed.");
+
+    public async Task<string?> DescribeHealthAsync() =>
+        (await _services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["coordination"].Description;
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 }

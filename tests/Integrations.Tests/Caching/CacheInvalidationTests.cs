@@ -228,11 +228,13 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
         Assert.Equal(("first", "second"), (await denied.GetAsync("a", "first"), await denied.GetAsync("a", "second")));
         Assert.Contains(denied.Log.GetSnapshot(), static record => record is { Category: "Coordination.Caching", Exception: AccessDeniedException });
         await Assert.ThrowsAsync<AccessDeniedException>(() => denied.Cache.RemoveAsync("a").AsTask());
+        Assert.Contains("/cache failed: access is denied", await denied.DescribeHealthAsync(), StringComparison.Ordinal);
 
         await owner.Client.SetAclAsync("/cache", Acl.Open);
         await owner.Client.SetAclAsync("/cache/all", Acl.Open);
         await denied.ApplicationClock.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
         await denied.WaitUntilCachingAsync();
+        Assert.DoesNotContain("/cache", await denied.DescribeHealthAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -316,7 +316,7 @@ internal sealed class FakeClient : ICoordinationClient
     internal async Task StepAsync(Func<string, ZnodePath, CancellationToken, Task>? hook, string step, ZnodePath path, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        ObjectDisposedException.ThrowIf(_closed, this);
+        ObjectDisposedException.ThrowIf(_closed, typeof(ICoordinationClient));
         await Task.Yield();
         if (IsDenied)
             throw new AccessDeniedException(path);
