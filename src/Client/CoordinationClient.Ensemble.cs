@@ -65,7 +65,7 @@ public sealed partial class CoordinationClient
     }
 
     // If the configuration cannot be read, the client keeps its current server list.
-    private void FollowEnsemble() => _ = ObserveConfig().Subscribe(
+    internal void FollowEnsemble() => _ = ObserveConfig().Subscribe(
         configuration =>
         {
             if (EnsembleServers.Of(configuration) is { } servers)

@@ -69,7 +69,7 @@ public sealed partial class CoordinationClient
         IObserver<T> observer, Func<ClientComponents, WatchEngine> engine, Func<WatchEngine, IObserver<T>, IDisposable> subscribe)
     {
         var subscription = new SingleAssignmentDisposable();
-        if (_parts is { } parts)
+        if (_lifetime.Parts is { } parts)
             subscription.Disposable = subscribe(engine(parts), observer);
         else
             _ = OpenAndSubscribeAsync(subscription, observer, engine, subscribe);

@@ -8,19 +8,12 @@ namespace Coordination.Client;
 public sealed partial class CoordinationClient : ICoordinationClient
 {
     private readonly CoordinationOptions _options;
-    private readonly ICoordinationEndpoint? _endpoint;
-    private readonly CoordinationClient? _owner;
     private readonly BackgroundLogger _log;
     private readonly ClientMetrics _metrics;
-    private readonly AclSelector _access;
     private readonly SessionLoop _loop;
     private readonly CallRetry? _retry;
     private readonly EnsembleProbe _probe;
-    private readonly CancellationTokenSource _closing = new();
-    private readonly Lock _gate = new();
-    private volatile ClientComponents? _parts;
-    private Task<ClientComponents>? _opening;
-    private int _disposed;
+    private readonly ClientLifetime _lifetime;
 
     /// <summary>Initializes a new client without connecting it.</summary>
     /// <param name="options">The client options. The client keeps a copy.</param>
@@ -36,36 +29,37 @@ public sealed partial class CoordinationClient : ICoordinationClient
         if (_options.FollowEnsemble && services?.ConfigureTls is not null)
             throw new ArgumentException(CoordinationOptionsRules.FollowEnsembleWithTls, nameof(options));
 
-        _endpoint = _options.ConnectionString.Length == 0 ? services?.Endpoint : null;
+        ICoordinationEndpoint? endpoint = _options.ConnectionString.Length == 0 ? services?.Endpoint : null;
         if (_options.ConnectionString.Length == 0 && BuildTool.Current is { } tool)
-            _endpoint ??= new AbsentEndpoint(tool);
-        if (_options.ConnectionString.Length == 0 && _endpoint is null)
+            endpoint ??= new AbsentEndpoint(tool);
+        if (_options.ConnectionString.Length == 0 && endpoint is null)
             throw new ArgumentException(
                 "No server is configured. Set ConnectionString, or provide the Endpoint of an embedded server.", nameof(options));
 
         ClientTime time = services?.Time ?? ClientTime.System;
         _log = new(services?.Logger ?? NullLogger.Instance, time.Timeouts);
         _metrics = new(services?.MeterFactory, services?.Name, _options.DisableMetrics);
-        _access = new(_options.DefaultAccess, services?.ChooseAccess);
+        AclSelector access = new(_options.DefaultAccess, services?.ChooseAccess);
         _loop = new(_options, time, services, _log, _metrics);
+        _lifetime = new(this, _options, _loop, access, _metrics, _log) { Endpoint = endpoint };
         _metrics.Show(_loop);
         _loop.Renewal?.Problem = new(this);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
-        _probe = new(this, () => _endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
+        _probe = new(this, () => endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
         if (_options.SharedServicesPath is { } shared)
         {
-            string chroot = _endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
-            Session.SharedServices = new(new(this, _access.Sharing(shared)), shared, chroot);
+            string chroot = endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
+            Session.SharedServices = new(new(this, access.Sharing(shared)), shared, chroot);
         }
     }
 
     /// <summary>Creates a view of another client's session that has no chroot. It closes when its owner does.</summary>
     private CoordinationClient(CoordinationClient owner, AclSelector access)
     {
-        (_owner, _access) = (owner, access);
         (_options, _log, _metrics, _loop) = (owner._options, owner._log, owner._metrics, owner._loop);
         (_retry, _probe, Quorum) = (owner._retry, owner._probe, owner.Quorum);
+        _lifetime = new(this, _options, _loop, access, _metrics, _log) { Owner = owner._lifetime };
     }
 
     /// <inheritdoc/>
@@ -95,7 +89,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// The components, if a call can use them at once, without an async state machine. Null if they have not been created yet, the client
     /// is disposed, or the caller must first leave its synchronization context or scheduler.
     /// </summary>
-    private ClientComponents? ReadyComponents => LeaveContext.Now().IsCompleted && Volatile.Read(ref _disposed) == 0 ? _parts : null;
+    private ClientComponents? ReadyComponents => LeaveContext.Now().IsCompleted && !_lifetime.IsClosed ? _lifetime.Parts : null;
 
     /// <summary>Creates a client for a connection string without connecting it.</summary>
     /// <param name="connectionString">The servers and an optional chroot. See <see cref="CoordinationOptions.ConnectionString"/>.</param>
@@ -159,7 +153,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     public async ValueTask<SessionTicket?> DetachAsync()
     {
         await LeaveContext.Now();
-        if (_parts is { } parts && Session.Id != 0)
+        if (_lifetime.Parts is { } parts && Session.Id != 0)
         {
             // Finish pending deletes, or the znode of a released lock would outlive the detach. Then wait for released locks to dispose
             // their HoldSession objects, which they do after their deletes. Then finish deletes again, because a canceled lock waiter stops
@@ -179,11 +173,11 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <returns>A task that completes when the client is closed.</returns>
     public async ValueTask DisposeAsync()
     {
-        if (_owner is not null)
+        if (_lifetime.Owner is not null)
             return;
 
         await LeaveContext.Now();
-        if (_parts is { } parts)
+        if (_lifetime.Parts is { } parts)
             await parts.Sweeper.SweepBeforeCloseAsync();
         Dispose();
         await _loop.Ended;
@@ -193,10 +187,10 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <summary>Starts closing the session gracefully and returns immediately.</summary>
     public void Dispose()
     {
-        if (_owner is not null || !TryEndCalls())
+        if (_lifetime.Owner is not null || !_lifetime.TryClose())
             return;
 
-        SharedServices?.View.TryEndCalls();
+        SharedServices?.View._lifetime.TryClose();
         _loop.BeginClose();
         _metrics.Dispose();
     }
@@ -214,94 +208,5 @@ public sealed partial class CoordinationClient : ICoordinationClient
             : _retry.RunAsync(call, parts, arguments, cancellationToken));
     }
 
-    private bool TryEndCalls()
-    {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
-            return false;
-
-        NoInlineContext.Complete(static closing => closing.Cancel(), _closing);
-        _parts?.CloseStreams();
-        return true;
-    }
-
-    private ValueTask<ClientComponents> OpenAsync(CancellationToken cancellationToken)
-    {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
-        if (_parts is { } parts)
-            return new(parts);
-
-        Task<ClientComponents> opening;
-        lock (_gate)
-        {
-            if (_opening is null)
-                GuaranteedDeletes.Leave(_opening = OpenAsync());
-            opening = _opening;
-            if (opening.IsFaulted)
-                _opening = null;
-        }
-
-        return new(opening.WaitAsync(cancellationToken));
-    }
-
-    private async Task<ClientComponents> OpenAsync()
-    {
-        if (_owner is not null)
-        {
-            await _owner.OpenAsync(CancellationToken.None);
-            return CreateComponents(root: "");
-        }
-
-        string connectionString = _options.ConnectionString;
-        if (_endpoint is not null)
-        {
-            try
-            {
-                _endpoint.EnsureStarted();
-                await _endpoint.Ready.WaitAsync(_closing.Token);
-            }
-            catch (OperationCanceledException e) when (_closing.IsCancellationRequested)
-            {
-                throw new ObjectDisposedException("The client was disposed before the embedded server was ready.", e);
-            }
-            catch (Exception e) when (_endpoint is not AbsentEndpoint)
-            {
-                _log.EndpointFailed(e);
-                throw;
-            }
-
-            connectionString = _endpoint.ConnectionString;
-        }
-
-        ServerList servers = ServerList.Parse(connectionString, Random.Shared, _options.PreferLocalServer, _options.AllowUnusualChroot);
-        _endpoint?.Attach(this);
-        _loop.Start(servers);
-        return CreateComponents(servers.Chroot);
-    }
-
-    private ClientComponents CreateComponents(string root)
-    {
-        _parts = new(
-            root,
-            chroot => new(_loop, new(chroot), _access, _metrics, !_options.DisableTracing),
-            _options.OperationTimeout,
-            _metrics,
-            _log,
-            _closing.Token);
-        _ = CloseStreamsAtEndAsync(_parts);
-
-        // The barrier ensures that either Dispose sees _parts or this method sees _disposed.
-        Interlocked.MemoryBarrier();
-        if (_disposed != 0)
-            _parts.CloseStreams();
-        else if (_options.FollowEnsemble && _owner is null)
-            FollowEnsemble();
-        return _parts;
-    }
-
-    // Ends the watch streams when rejected credentials or an internal failure close the client, because Dispose is not called then.
-    private async Task CloseStreamsAtEndAsync(ClientComponents parts)
-    {
-        await _loop.Ended;
-        parts.CloseStreams(_loop.AuthenticationFailure is { } failure ? new AuthenticationFailedException(failure) : null);
-    }
+    private ValueTask<ClientComponents> OpenAsync(CancellationToken cancellationToken) => _lifetime.OpenAsync(cancellationToken);
 }
