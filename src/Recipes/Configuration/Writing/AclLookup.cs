@@ -4,12 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Finds the current ACL of each znode in a plan, or the ACL that a new znode will get.</summary>
-internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan plan)
+internal sealed class AclLookup(AclTree tree, ConfigurationPlan plan)
 {
-    private const int MaxInFlight = 256;
-
-    private readonly Dictionary<ZnodePath, IReadOnlyList<Acl>?> _acls = [];
-    private readonly HashSet<ZnodePath> _created = [.. plan.Steps.Where(static step => step.Type == OpCode.Create).Select(static step => step.Path)];
+    private readonly HashSet<ZnodePath> _undecided = [.. plan.Steps.Where(static step => step.Type == OpCode.Create).Select(static step => step.Path)];
 
     /// <summary>
     /// Returns an ACL for use in a create, or throws if its password hashes are masked. The server masks them for a client without the
@@ -26,18 +23,9 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
     public static bool AddsReaders(IReadOnlyList<Acl> acl, IReadOnlyList<Acl> earlier) =>
         !IsPublic(earlier) && ReadersOf(acl).Except(ReadersOf(earlier)).Any();
 
-    public async Task LoadAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
-    {
-        foreach (ZnodePath[] group in paths.Chunk(MaxInFlight))
-        {
-            IReadOnlyList<Acl>?[] acls = await Task.WhenAll(group.Select(path => ReadAsync(path, cancellationToken)));
-            for (int i = 0; i < group.Length; i++)
-                _acls[group[i]] = acls[i];
-        }
-    }
-
     /// <summary>
-    /// Returns a znode's ACL. A new key inherits the ACL of its section, so that exactly the same applications can read it.
+    /// Returns a znode's ACL. A new key has the readers of its section. It gets a copy of that ACL only if the servers do not apply it
+    /// themselves, because a copy misses later grants and removals.
     /// </summary>
     /// <returns>Null for the client's default.</returns>
     public async Task<IReadOnlyList<Acl>?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -47,30 +35,19 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
         if (!path.IsAtOrBelow(plan.Before.Source.Root))
             return null;
 
-        if (!_acls.TryGetValue(path, out IReadOnlyList<Acl>? acl))
-        {
-            _acls[path] = acl = path.IsRoot || !_created.Contains(path)
-                ? await ReadAsync(path, cancellationToken)
-                : plan.Contents.GetValueOrDefault(path)?.Acl ?? await GetAsync(path.Parent, cancellationToken);
-        }
+        if (!path.IsRoot && _undecided.Remove(path))
+            tree.Assume(path, plan.Contents.GetValueOrDefault(path)?.Acl ?? await ForChildAsync(path.Parent, cancellationToken));
 
-        return acl;
+        IReadOnlyList<Acl>? acl = await tree.GetStoredAsync(path, cancellationToken);
+        return acl is [] ? throw ConfigurationTransaction.Failure(ErrorCode.NoAuth, path) : acl;
     }
 
     private static IEnumerable<(string? Scheme, string? Id)> ReadersOf(IReadOnlyList<Acl> acl) =>
         acl.Where(static entry => entry.Permissions.HasFlag(Permissions.Read)).Select(static entry => (entry.Scheme, entry.Id));
 
-    private async Task<IReadOnlyList<Acl>?> ReadAsync(ZnodePath path, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Acl>?> ForChildAsync(ZnodePath parent, CancellationToken cancellationToken)
     {
-        try
-        {
-            return (await client.GetAclAsync(path, cancellationToken)).Entries;
-        }
-        catch (ZnodeNotFoundException)
-        {
-            // The znode is a parent that does not exist yet, or it was just deleted. In the second case, the transaction reports the
-            // conflict.
-            return null;
-        }
+        IReadOnlyList<Acl>? acl = await GetAsync(parent, cancellationToken);
+        return acl is not null && !AclTree.IsOpen(acl) && await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : acl;
     }
 }

@@ -27,35 +27,39 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
             used ??= head;
         }
 
-        return used ?? new(await ChooseDirectoryAsync(cancellationToken));
+        return used ?? new(RolloutPaths.Of(RolloutPaths.History, root));
     }
 
     /// <summary>Returns the transaction operations that add a change to the history.</summary>
     /// <param name="current">The configuration before the change.</param>
-    /// <param name="rootAcl">The ACL of the configuration root, or null for the client's default.</param>
+    /// <param name="head">The history to add to, which need not exist.</param>
+    /// <param name="acls">The ACLs, including those of the znodes that the change creates.</param>
     public async Task<PendingRevision> PrepareAsync(
         StoredConfiguration current,
+        HistoryHead head,
         ConfigurationCommit commit,
         string author,
         string? message,
-        IReadOnlyList<Acl>? rootAcl,
+        AclTree acls,
         CancellationToken cancellationToken)
     {
-        // Base the history's ACL on the configuration root's, so that a client that can write the root can also add and remove revisions.
-        IReadOnlyList<Acl>? acl = AclLookup.RequireComplete(rootAcl, root)?.Select(static entry => entry.Permissions.HasFlag(Permissions.Write)
-            ? entry with { Permissions = entry.Permissions | Permissions.Create | Permissions.Delete }
-            : entry).ToList();
-        HistoryHead head = current.Head;
+        var placement = new HistoryPlacement(acls, root);
+        IReadOnlyList<Acl>? acl = await placement.GetRevisionAclAsync(head, cancellationToken);
+        bool inherits = acl is not null && AclTree.IsOpen(acl);
         List<TransactionStep> steps = [];
+        int purged = 0;
         if (head.Stat is null && await client.ExistsAsync(head.Path.Parent, cancellationToken) is null)
-            steps.Add(new(OpCode.Create, head.Path.Parent));
-        int purged = head.Stat is not null && acl is not null ? await RestrictAsync(head.Path, acl, cancellationToken) : 0;
+            steps.Add(new(OpCode.Create, head.Path.Parent, Acl: inherits ? Acl.Open : null));
+        if (head.Stat is not null && acl is not null && await placement.RootHasOwnAclAsync(cancellationToken))
+            purged = await RestrictAsync(head.Path, acl, cancellationToken);
 
         bool followsGap = head.HasGap(current);
         long number = (head.State?.Revision ?? 0) + (followsGap ? 2 : 1);
         int growth = commit.Plan.Steps.Sum(static step => step.Type switch { OpCode.Create => 1, OpCode.Delete => -1, _ => 0 });
+        bool inheritsRootAcl = await placement.InheritsRootAclAsync(head, cancellationToken);
         byte[] state = JsonSerializer.SerializeToUtf8Bytes(
-            new HistoryState(number, current.Zxid, current.Znodes.Count + growth, current.Source.Layout), HistoryJson.Default.HistoryState);
+            new HistoryState(number, current.Zxid, current.Znodes.Count + growth, current.Source.Layout, inheritsRootAcl),
+            HistoryJson.Default.HistoryState);
         steps.Add(new(head.Stat is null ? OpCode.Create : OpCode.SetData, head.Path, state, head.Stat?.Version ?? 0, acl));
 
         string[] keys = [.. commit.Changes.Take(ListedKeys).Select(static change => InstanceReport.Clean(change.Key))];
@@ -64,14 +68,21 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         steps.Add(new(OpCode.Create, path, JsonSerializer.SerializeToUtf8Bytes(entry, HistoryJson.Default.HistoryEntry), Acl: acl));
 
         // Store the old values in one child per distinct ACL, so that each value keeps the ACL of the znode that held it.
-        foreach ((int index, var group) in commit.Replaced.GroupBy(pair => TextOf(pair.Value.Acl ?? rootAcl)).Index())
+        int? sharedLevel = inherits ? InheritedAcl.From(await acls.GetEffectiveAsync(head.Path, cancellationToken), root).Level : null;
+        (IReadOnlyList<Acl>? Acl, string Suffix) ProtectionOf(ZnodeContent content) =>
+            content.Inherited is { } inherited && inherited.Level != sharedLevel && !AclLookup.IsPublic(inherited.Entries)
+                ? (inherited.Entries, inherited.Suffix)
+                : (content.Acl ?? acl, "");
+
+        foreach ((int index, var group) in commit.Replaced.GroupBy(pair => TextOf(ProtectionOf(pair.Value))).Index())
         {
             (ZnodePath first, ZnodeContent content) = group.First();
+            (IReadOnlyList<Acl>? partAcl, string suffix) = ProtectionOf(content);
             steps.Add(new(
                 OpCode.Create,
-                path / index.ToString(CultureInfo.InvariantCulture),
+                path / (index.ToString(CultureInfo.InvariantCulture) + suffix),
                 ZnodeContent.Serialize(root, group),
-                Acl: AclLookup.RequireComplete(content.Acl ?? rootAcl, first)));
+                Acl: AclLookup.RequireComplete(partAcl, first)));
         }
 
         return new(head, number, entry.Id, steps, purged);
@@ -102,7 +113,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
             {
                 Number = number--,
                 Kind = ConfigurationRevisionKind.Change,
-                Time = DateTimeOffset.FromUnixTimeMilliseconds(znode.Stat.Ctime),
+                Time = DateTimeOffset.FromUnixTimeMilliseconds(entry.Origin?.Time ?? znode.Stat.Ctime),
                 Author = entry.Author,
                 Message = entry.Message,
                 Keys = entry.Keys,
@@ -134,9 +145,13 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
             if (parts.Names.Count == 0 || parts.Stat.Cversion != parts.Names.Count)
                 throw Damaged(revision);
 
+            HistoryEntry? entry = HistoryJson.TryRead(await client.TryGetAsync(revision, cancellationToken), HistoryJson.Default.HistoryEntry);
+            long zxid = entry?.Origin?.Zxid ?? parts.Stat.Czxid;
             foreach (ZnodePath path in parts.Names.Select(revision.Child))
             {
                 IReadOnlyList<Acl> acl = (await client.GetAclAsync(path, cancellationToken)).Entries;
+                InheritedAcl? inherited = InheritedAcl.OfRecord(path, acl);
+                acl = inherited is null ? acl : Acl.Open;
                 Znode? part = await client.TryGetAsync(path, cancellationToken);
                 if (part is not { Stat.Version: 0 } || ZnodeContent.TryDeserialize(root, part.Data) is not { } znodes)
                     throw Damaged(path);
@@ -146,7 +161,9 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 foreach ((ZnodePath znode, byte[]? data) in znodes)
                 {
                     IReadOnlyList<Acl> last = contents.GetValueOrDefault(znode)?.Acl ?? acl;
-                    contents[znode] = data is null ? ZnodeContent.Missing : new(data, AclLookup.AddsReaders(last, acl) ? acl : last, part.Stat.Czxid);
+                    contents[znode] = data is null
+                        ? ZnodeContent.Missing
+                        : new(data, AclLookup.AddsReaders(last, acl) ? acl : last, zxid) { Inherited = inherited };
                 }
             }
         }
@@ -185,10 +202,10 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         return deleted;
     }
 
-    private static string TextOf(IReadOnlyList<Acl>? acl) =>
-        string.Join('\n', (acl ?? []).Select(static entry => $"{entry.Permissions} {entry.Scheme} {entry.Id}"));
+    private static string TextOf((IReadOnlyList<Acl>? Acl, string Suffix) part) =>
+        part.Suffix + string.Join('\n', (part.Acl ?? []).Select(static entry => $"{entry.Permissions} {entry.Scheme} {entry.Id}"));
 
-    private static InvalidDataException Damaged(ZnodePath path) =>
+    public static InvalidDataException Damaged(ZnodePath path) =>
         new($"The history at {path} is damaged. To start a new history, delete that znode with its children.");
 
     private async Task<HistoryHead?> TryReadHeadAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -206,28 +223,6 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         {
             return new(path, Problem: e);
         }
-    }
-
-    /// <summary>
-    /// Chooses where to create the history: in the deepest chroot with status reports, so that applications can reach it.
-    /// </summary>
-    private async Task<ZnodePath> ChooseDirectoryAsync(CancellationToken cancellationToken)
-    {
-        foreach ((ZnodePath reports, ZnodePath history) in
-            RolloutPaths.AllOf(RolloutPaths.Status, root).Zip(RolloutPaths.AllOf(RolloutPaths.History, root)).SkipLast(1))
-        {
-            try
-            {
-                if (await client.ExistsAsync(reports, cancellationToken) is not null)
-                    return history;
-            }
-            catch (AccessDeniedException)
-            {
-                return history;
-            }
-        }
-
-        return RolloutPaths.Of(RolloutPaths.History, root);
     }
 
     /// <summary>

@@ -4,13 +4,14 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Commits a plan and its revision in one transaction. It fails if a znode that the plan relies on has changed.</summary>
-internal sealed class ConfigurationTransaction(ICoordinationClient client, ConfigurationWriter writer, ConfigurationPlan plan)
+internal sealed class ConfigurationTransaction(ICoordinationClient client, ConfigurationWriter writer, ConfigurationPlan plan, AclTree tree)
 {
     private const int MaxSends = 3;
 
     private readonly ZnodePath _root = plan.Before.Root;
     private readonly ConfigurationHistory _history = new(client, plan.Before.Root);
-    private readonly AclLookup _acls = new(client, plan);
+    private readonly AclLookup _acls = new(tree, plan);
+    private string? _warning = plan.Before.Head.Warning;
 
     /// <summary>
     /// Creates the exception for a failed commit. Every kind of conflict gets the same error code, so that callers need only one check.
@@ -38,20 +39,18 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             return commit;
 
         List<TransactionStep> change = await AddParentsAndAclsAsync(cancellationToken);
-        IReadOnlyList<Acl>? rootAcl = await _acls.GetAsync(_root, cancellationToken);
+        await RequireNoExposureAsync(commit, cancellationToken);
+        string author = await writer.GetAuthorAsync(cancellationToken);
         StoredConfiguration current = plan.Before;
         string? problem = current.Head.Problem?.Message;
-        string? warning = current.Head.Warning;
         for (int attempt = 1; problem is null; attempt++)
         {
             PendingRevision revision;
             Rejection? rejection;
             try
             {
-                revision = await _history.PrepareAsync(current, commit, writer.Author, message, rootAcl, cancellationToken);
-                if (revision.Purged > 0)
-                    warning = $"The earlier revisions were purged, because {_root} is now protected and they were not. {warning}".TrimEnd();
-                rejection = await SendAsync(change, revision, cancellationToken);
+                (revision, rejection) = await RecordAsync(
+                    change, current.Head, head => _history.PrepareAsync(current, head, commit, author, message, tree, cancellationToken), cancellationToken);
             }
             catch (CoordinationException e) when (e.Code is ErrorCode.NoAuth or ErrorCode.BadArguments)
             {
@@ -63,7 +62,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             if (rejection is null)
             {
                 await TryTrimAsync(revision.Head.Path, cancellationToken);
-                return new(plan, commit.Replaced) { Revision = revision.Number, Warning = warning };
+                return new(plan, commit.Replaced) { Revision = revision.Number, Warning = _warning };
             }
 
             if (!IsConflict(rejection.Error))
@@ -86,7 +85,26 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         }
 
         await SendAsync(change, revision: null, cancellationToken);
-        return new(plan, commit.Replaced) { Warning = $"The change is not in the history, where it appears as a gap. {problem} {warning}".TrimEnd() };
+        return new(plan, commit.Replaced) { Warning = $"The change is not in the history, where it appears as a gap. {problem} {_warning}".TrimEnd() };
+    }
+
+    /// <summary>Sends the change with its revision. A new history that may not start where it belongs starts in the client's chroot.</summary>
+    private async Task<(PendingRevision, Rejection?)> RecordAsync(
+        List<TransactionStep> change, HistoryHead head, Func<HistoryHead, Task<PendingRevision>> prepare, CancellationToken cancellationToken)
+    {
+        ZnodePath preferred = head.Stat is null ? await new HistoryPlacement(tree, _root).ChooseAsync(cancellationToken) : head.Path;
+        if (preferred != head.Path && await tree.GetStoredAsync(preferred.Parent, cancellationToken) is not [])
+        {
+            PendingRevision first = await prepare(new(preferred));
+            Rejection? rejection = await SendAsync(change, first, cancellationToken);
+            if (rejection?.Error != ErrorCode.NoAuth)
+                return (first, rejection);
+        }
+
+        PendingRevision revision = await prepare(head);
+        if (revision.Purged > 0)
+            _warning = $"The earlier revisions were purged, because {_root} is now protected and they were not. {_warning}".TrimEnd();
+        return (revision, await SendAsync(change, revision, cancellationToken));
     }
 
     private static bool IsConflict(ErrorCode error) => error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty;
@@ -95,9 +113,20 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     /// Whether restoring an old value would expose it to new readers. A transaction cannot set an ACL, so the znode's current ACL will
     /// apply. If that ACL allows more readers than the old one, the value counts as exposed when the znode is public or was re-created.
     /// </summary>
-    private static bool Exposes(ZnodeContent? restored, ZnodeContent current) =>
-        restored is { Data.Length: > 0, Acl: { } earlier } && current.Acl is { } acl
-        && AclLookup.AddsReaders(acl, earlier) && (current.Zxid > restored.Zxid || AclLookup.IsPublic(acl));
+    private async Task<bool> ExposesAsync(ZnodePath path, ZnodeContent current, CancellationToken cancellationToken)
+    {
+        if (plan.Contents.GetValueOrDefault(path) is not { Data.Length: > 0, Acl: { } earlier } restored)
+            return false;
+
+        EffectiveAcl effective = await tree.GetEffectiveAsync(path, cancellationToken);
+        if (restored.Inherited?.IsExposedBy(InheritedAcl.From(effective, _root)) == true)
+            return true;
+        if (current.Acl is not { } acl || !AclLookup.AddsReaders(acl, earlier))
+            return false;
+        if (AclTree.IsOpen(acl))
+            return AclLookup.AddsReaders(effective.Entries, earlier) || !await tree.ServersInheritAsync(cancellationToken);
+        return current.Zxid > restored.Zxid || AclLookup.IsPublic(acl);
+    }
 
     private async Task<Dictionary<ZnodePath, ZnodeContent>> ReadReplacedAsync(CancellationToken cancellationToken)
     {
@@ -109,7 +138,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                    || (step.Type == OpCode.SetData && !step.Data.Span.SequenceEqual(before[step.Path].Data.Span))
                select step.Path,
         ];
-        await _acls.LoadAsync(changed.Where(before.ContainsKey), cancellationToken);
+        await tree.LoadAsync(changed.Where(before.ContainsKey), cancellationToken);
 
         Dictionary<ZnodePath, ZnodeContent> replaced = [];
         foreach (ZnodePath path in changed)
@@ -121,17 +150,27 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             // Another client has just deleted the znode, so its ACL is unknown. The old value must not enter the history without that ACL.
             if (replaced[path] is { Data.Length: > 0, Acl: null })
                 throw Failure(ErrorCode.NoNode, path);
-            if (Exposes(plan.Contents.GetValueOrDefault(path), replaced[path]))
+            if (replaced[path].Acl is { } acl && AclTree.IsOpen(acl))
+                replaced[path] = replaced[path] with { Inherited = InheritedAcl.From(await tree.GetEffectiveAsync(path, cancellationToken), _root) };
+        }
+
+        return replaced;
+    }
+
+    private async Task RequireNoExposureAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
+    {
+        foreach ((ZnodePath path, ZnodeContent current) in commit.Replaced)
+        {
+            if (await ExposesAsync(path, current, cancellationToken))
             {
                 throw new CoordinationException(
                     ErrorCode.InvalidAcl,
                     $"The ACL of {path} admits readers that its old value did not. Nothing was changed. "
-                    + "Restrict the ACL or remove the key, and try again.",
+                    + (plan.Contents[path].Inherited is null ? "Restrict the ACL or remove the key" : "Restrict the ACL of its section")
+                    + ", and try again.",
                     path);
             }
         }
-
-        return replaced;
     }
 
     private async Task<List<TransactionStep>> AddParentsAndAclsAsync(CancellationToken cancellationToken)
@@ -162,6 +201,13 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             return null;
 
         int index = Math.Max(0, failed.FailedIndex);
+        if (failed.Error == ErrorCode.NotEmpty && await client.ExistsAsync(steps[index].Path / RolloutPaths.History, cancellationToken) is not null)
+        {
+            ZnodePath nested = steps[index].Path / RolloutPaths.History;
+            throw new CoordinationException(
+                failed.Error, $"{nested} is the history of another configuration root. Nothing was changed. Check the root, or delete that history first.", nested);
+        }
+
         return index < change.Count ? throw Failure(failed.Error, steps[index].Path) : new(failed.Error, steps[index].Path);
     }
 
@@ -198,15 +244,16 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private async Task<string?> TryPurgeExposedAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
     {
-        // Skip the check unless a reader may have lost access to a znode. That requires an ACL change (Aversion > 0) or a write that the
-        // history did not record, which may have re-created the znode with another ACL.
-        StoredConfiguration before = plan.Before;
-        if (before.Head.Stat is null || !(before.Znodes.Values.Any(static znode => znode.Stat.Aversion > 0) || before.Head.HasGap(before)))
+        HistoryHead head = plan.Before.Head;
+        if (head.Stat is null)
             return null;
 
         try
         {
-            return await new HistoryExposure(client, _root, before.Head.Path).PurgeAsync(commit.Replaced, cancellationToken);
+            ZnodePath directory = await new HistoryMove(client, _root).TryMoveAsync(head.Path, cancellationToken);
+            Dictionary<ZnodePath, ZnodeContent> deleted = plan.Steps.Where(static step => step.Type == OpCode.Delete)
+                .ToDictionary(static step => step.Path, step => commit.Replaced[step.Path]);
+            return await new HistoryExposure(client, _root, directory).PurgeAsync(deleted, cancellationToken);
         }
         catch (OperationCanceledException)
         {

@@ -9,7 +9,7 @@ namespace Coordination.Recipes;
 /// Each change is one transaction that includes new parents and the history record. The writer is thread-safe. It does not run the
 /// application's validation; use <see cref="ConfigurationRollout"/> to see whether running instances accept a change.
 /// </remarks>
-public sealed class ConfigurationWriter
+public sealed class ConfigurationWriter : IConfigurationWriter
 {
     /// <summary>The maximum number of characters in a history message.</summary>
     public const int MaxMessageLength = 1000;
@@ -19,6 +19,7 @@ public sealed class ConfigurationWriter
     private readonly ICoordinationClient _client;
     private readonly CoordinationConfigurationSource _source;
     private readonly ConfigurationHistory _history;
+    private readonly string? _author;
 
     /// <summary>Initializes a new instance of the <see cref="ConfigurationWriter"/> class.</summary>
     /// <param name="client">The client.</param>
@@ -52,11 +53,35 @@ public sealed class ConfigurationWriter
     public ZnodePath Root { get; }
 
     /// <summary>Gets the author that the history shows. The default is the user and the machine, as in <c>ann@build-7</c>.</summary>
+    /// <remarks>Unless you set it, the history also shows the client's identity. See <see cref="GetDefaultAuthorAsync"/>.</remarks>
     public string Author
     {
-        get;
-        init => field = InstanceReport.Clean(value ?? throw new ArgumentNullException(nameof(value)));
-    } = $"{Environment.UserName}@{Environment.MachineName}";
+        get => _author ?? LocalUser;
+        init => _author = InstanceReport.Clean(value ?? throw new ArgumentNullException(nameof(value)));
+    }
+
+    private static string LocalUser => $"{Environment.UserName}@{Environment.MachineName}";
+
+    /// <summary>Returns the author that the history shows if <see cref="Author"/> is not set.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The authenticated identity and the local user, as in <c>CN=ann (root@build-7)</c>, or else only the local user.</returns>
+    public static async Task<string> GetDefaultAuthorAsync(ICoordinationClient client, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        await CallerContext.Leave();
+        try
+        {
+            IEnumerable<string> users = (await client.WhoAmIAsync(cancellationToken))
+                .Where(static identity => identity is { Scheme: not ("ip" or "super"), User.Length: > 0 }).Select(static identity => identity.User);
+            string names = string.Join(", ", users.Distinct(StringComparer.Ordinal));
+            return names.Length == 0 ? LocalUser : InstanceReport.Clean($"{names} ({LocalUser})");
+        }
+        catch (ServerTooOldException)
+        {
+            return LocalUser;
+        }
+    }
 
     /// <summary>Sets one key. If another client's write conflicts, the writer retries.</summary>
     /// <param name="key">The key, such as <c>Prices:Vat</c>. Case does not matter.</param>
@@ -79,6 +104,17 @@ public sealed class ConfigurationWriter
     /// <exception cref="CoordinationException">The change failed. See <see cref="CommitAsync"/>.</exception>
     public Task<ConfigurationCommit> RemoveAsync(string key, string? message = null, CancellationToken cancellationToken = default) =>
         UpdateAsync(stored => stored.PlanRemove(key), message, cancellationToken);
+
+    /// <summary>Sets the keys of a JSON document in one transaction. If another client's write conflicts, the writer retries.</summary>
+    /// <param name="json">The document. An array in it replaces the stored array. Other stored keys are kept.</param>
+    /// <param name="message">A message for the history.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The change.</returns>
+    /// <exception cref="ArgumentException">The document is not valid configuration, or the message is too long.</exception>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    /// <exception cref="CoordinationException">The change failed. See <see cref="CommitAsync"/>.</exception>
+    public Task<ConfigurationCommit> ImportAsync(string json, string? message = null, CancellationToken cancellationToken = default) =>
+        UpdateAsync(stored => stored.PlanImport(json), message, cancellationToken);
 
     /// <summary>Reads the stored configuration, from which you can plan a change and review it before you commit it.</summary>
     /// <param name="cancellationToken">A token that cancels the read.</param>
@@ -123,7 +159,7 @@ public sealed class ConfigurationWriter
 
         await CallerContext.Leave();
         message ??= plan.Revision is { } revision ? $"Roll back to revision {revision}" : null;
-        return await new ConfigurationTransaction(_client, this, plan).CommitAsync(message, cancellationToken);
+        return await new ConfigurationTransaction(_client, this, plan, new(_client)).CommitAsync(message, cancellationToken);
     }
 
     /// <summary>Reverts one change by committing a new one. It keeps later changes to other znodes, and needs no history.</summary>
@@ -225,7 +261,10 @@ public sealed class ConfigurationWriter
     /// <summary>
     /// Deletes the revisions whose old values are readable by an identity that can no longer read their znode, and all earlier revisions.
     /// </summary>
-    /// <remarks>Call this method after you restrict an ACL. Otherwise, the revisions remain until the next change by a writer.</remarks>
+    /// <remarks>
+    /// Call this method after you restrict an ACL. Otherwise, the revisions remain until the next change by a writer. A history that is
+    /// outside the chroot or the inherited ACL of its root is first moved there, if possible, so that its revisions can be kept.
+    /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="path">The znode or subtree whose ACL changed. The histories of the roots at, above and under it are checked.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -238,12 +277,16 @@ public sealed class ConfigurationWriter
         List<string> warnings = [];
         foreach ((ZnodePath root, ZnodePath directory) in await ConfigurationLocator.FindHistoriesAsync(client, path, cancellationToken))
         {
-            if (await new HistoryExposure(client, root, directory).PurgeAsync(replaced: null, cancellationToken) is { } warning)
+            ZnodePath current = await new HistoryMove(client, root).TryMoveAsync(directory, cancellationToken);
+            if (await new HistoryExposure(client, root, current).PurgeAsync(deleted: [], cancellationToken) is { } warning)
                 warnings.Add(warning);
         }
 
         return warnings;
     }
+
+    internal async Task<string> GetAuthorAsync(CancellationToken cancellationToken) =>
+        _author ?? await GetDefaultAuthorAsync(_client, cancellationToken);
 
     internal static Task BackOffAsync(int attempt, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(10 * attempt)), TimeProvider.System, cancellationToken);

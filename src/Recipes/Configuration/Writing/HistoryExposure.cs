@@ -10,11 +10,11 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root, ZnodePath directory)
 {
-    private const int MaxInFlight = 256;
+    private readonly AclTree _acls = new(client);
 
-    /// <param name="replaced">The znodes of a change that was just committed. For a deleted znode, its last ACL is used.</param>
+    /// <param name="deleted">The znodes that a change has just deleted, with their last ACLs.</param>
     /// <returns>A message for the operator, or null if no old value was exposed.</returns>
-    public async Task<string?> PurgeAsync(IReadOnlyDictionary<ZnodePath, ZnodeContent>? replaced, CancellationToken cancellationToken)
+    public async Task<string?> PurgeAsync(IEnumerable<KeyValuePair<ZnodePath, ZnodeContent>> deleted, CancellationToken cancellationToken)
     {
         string problem = $"Cannot check whether the history of {root} exposes old values.";
         try
@@ -23,9 +23,13 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
             List<OldValue>[] revisions = await Task.WhenAll(
                 names.Order(StringComparer.Ordinal).Select(name => ReadValuesAsync(directory / name, cancellationToken)));
             OldValue[] values = [.. revisions.SelectMany(static revision => revision)];
-            Dictionary<ZnodePath, IReadOnlyList<Acl>?> acls = await ReadAclsAsync(values.Select(static value => value.Znode), cancellationToken);
-            OldValue? newest = values.LastOrDefault(value =>
-                (acls[value.Znode] ?? replaced?.GetValueOrDefault(value.Znode)?.Acl) is { } current && Exposes(value.Acl, current));
+            await _acls.LoadAsync(values.SelectMany(static value => (ZnodePath[])[value.Znode, value.Revision]), cancellationToken);
+            foreach ((ZnodePath path, ZnodeContent content) in deleted)
+                _acls.Assume(path, content.Acl);
+
+            OldValue? newest = null;
+            foreach (OldValue value in values)
+                newest = await IsExposedAsync(value, cancellationToken) ? value : newest;
             if (newest is null)
                 return null;
 
@@ -78,7 +82,7 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
                     && await client.TryGetAsync(revision / name, cancellationToken) is { } part
                     && ZnodeContent.TryDeserialize(root, part.Data) is { } znodes)
                 {
-                    values.AddRange(from old in znodes where old.Value is { Length: > 0 } select new OldValue(revision, old.Key, acl.Entries));
+                    values.AddRange(from old in znodes where old.Value is { Length: > 0 } select new OldValue(part.Path, old.Key, acl.Entries));
                 }
             }
             catch (AccessDeniedException)
@@ -90,30 +94,24 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
         return values;
     }
 
-    private async Task<Dictionary<ZnodePath, IReadOnlyList<Acl>?>> ReadAclsAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
+    /// <summary>Checks a value with and without inherited ACLs, because an upgrade or a rollback of the servers changes which applies.</summary>
+    private async Task<bool> IsExposedAsync(OldValue value, CancellationToken cancellationToken)
     {
-        Dictionary<ZnodePath, IReadOnlyList<Acl>?> acls = [];
-        foreach (ZnodePath[] group in paths.Distinct().Chunk(MaxInFlight))
-        {
-            foreach ((ZnodePath path, IReadOnlyList<Acl>? acl) in group.Zip(await Task.WhenAll(group.Select(ReadAclAsync))))
-                acls[path] = acl;
-        }
+        IReadOnlyList<Acl>? stored = await _acls.GetStoredAsync(value.Znode, cancellationToken);
+        if (stored is not null && Exposes(value.Acl, stored))
+            return true;
 
-        return acls;
+        // The ancestors of a deleted znode say nothing about its readers if it had its own ACL.
+        bool isOpen = AclTree.IsOpen(value.Acl);
+        if (stored is null && !isOpen && InheritedAcl.OfRecord(value.Record, value.Acl) is null)
+            return false;
 
-        async Task<IReadOnlyList<Acl>?> ReadAclAsync(ZnodePath path)
-        {
-            try
-            {
-                return (await ReadAsync(client.GetAclAsync(path, cancellationToken)))?.Entries;
-            }
-            catch (AccessDeniedException)
-            {
-                // This client can read the old value but not the znode. An empty ACL makes the value count as exposed.
-                return [];
-            }
-        }
+        IReadOnlyList<Acl> readers = isOpen ? (await _acls.GetEffectiveAsync(value.Revision, cancellationToken)).Entries : value.Acl;
+        return Exposes(readers, (await _acls.GetEffectiveAsync(value.Znode, cancellationToken)).Entries);
     }
 
-    private sealed record OldValue(ZnodePath Revision, ZnodePath Znode, IReadOnlyList<Acl> Acl);
+    private sealed record OldValue(ZnodePath Record, ZnodePath Znode, IReadOnlyList<Acl> Acl)
+    {
+        public ZnodePath Revision => Record.Parent;
+    }
 }

@@ -14,13 +14,19 @@ namespace Coordination.Recipes;
 /// <param name="BasedOn">The zxid of the newest write that the revision's writer had seen.</param>
 /// <param name="ZnodeCount">The number of znodes after that revision.</param>
 /// <param name="Layout">The layout that the revision's writer used.</param>
-internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount, ConfigurationLayout Layout);
+/// <param name="InheritsRootAcl">Whether the history has the open ACL on purpose, although the root has another.</param>
+internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount, ConfigurationLayout Layout, bool InheritsRootAcl = false);
 
 /// <summary>The data of a revision's znode. The old values are in its children, one child for each ACL.</summary>
 /// <param name="Id">Lets the writer recognize its own revision after a lost reply.</param>
 /// <param name="FollowsGap">Whether the previous revision number represents a gap: writes that the history does not record.</param>
 /// <param name="Keys">The first keys that changed.</param>
-internal sealed record HistoryEntry(Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount);
+/// <param name="Origin">When the revision was committed, if it has been moved since.</param>
+internal sealed record HistoryEntry(
+    Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount, HistoryOrigin? Origin = null);
+
+/// <summary>The ctime and czxid of a revision's first znode.</summary>
+internal sealed record HistoryOrigin(long Time, long Zxid);
 
 /// <summary>A history's directory as it was read.</summary>
 /// <param name="Stat">Its metadata, or null if it does not exist or cannot be read.</param>

@@ -12,6 +12,9 @@ internal sealed record ZnodeContent(byte[]? Data, IReadOnlyList<Acl>? Acl, long 
 {
     public static ZnodeContent Missing { get; } = new(Data: null, Acl: null);
 
+    /// <summary>The ACL that governed the znode, if its own was the open ACL.</summary>
+    public InheritedAcl? Inherited { get; init; }
+
     /// <summary>Serializes znodes in gzip format. Paths are relative to the root, so that clients with any chroot can use them.</summary>
     public static ReadOnlyMemory<byte> Serialize(ZnodePath root, IEnumerable<KeyValuePair<ZnodePath, ZnodeContent>> znodes)
     {

@@ -1,0 +1,89 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The ACL that governs a znode on a server with inherited ACLs, and the znode that stores it.</summary>
+internal sealed record EffectiveAcl(ZnodePath Owner, IReadOnlyList<Acl> Entries)
+{
+    /// <summary>Stands for a znode that has no protected ancestor in the client's chroot.</summary>
+    public static EffectiveAcl None { get; } = new(ZnodePath.Root, Acl.Open);
+}
+
+/// <summary>Reads stored ACLs, each once, and derives the inherited ones, which <c>getACL</c> does not return.</summary>
+internal sealed class AclTree(ICoordinationClient client)
+{
+    private const int MaxInFlight = 256;
+
+    private readonly Dictionary<ZnodePath, IReadOnlyList<Acl>?> _stored = [];
+    private bool? _serversInherit;
+
+    public static bool IsOpen(IReadOnlyList<Acl> acl) => acl.SequenceEqual(Acl.Open);
+
+    /// <summary>Whether every server that answers confirms that it enforces inherited ACLs.</summary>
+    public async Task<bool> ServersInheritAsync(CancellationToken cancellationToken) => _serversInherit ??= await AskServersAsync(cancellationToken);
+
+    /// <summary>Sets the ACL of a znode that is about to be created, or that was just deleted.</summary>
+    public void Assume(ZnodePath path, IReadOnlyList<Acl>? acl) => _stored[path] = acl;
+
+    public async Task LoadAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
+    {
+        foreach (ZnodePath[] group in paths.Distinct().Where(path => !_stored.ContainsKey(path)).Chunk(MaxInFlight))
+        {
+            IReadOnlyList<Acl>?[] acls = await Task.WhenAll(group.Select(path => ReadAsync(path, cancellationToken)));
+            for (int i = 0; i < group.Length; i++)
+                _stored[group[i]] = acls[i];
+        }
+    }
+
+    /// <returns>Null if the znode does not exist, and an empty list if this client may not read it.</returns>
+    public async Task<IReadOnlyList<Acl>?> GetStoredAsync(ZnodePath path, CancellationToken cancellationToken) =>
+        _stored.TryGetValue(path, out IReadOnlyList<Acl>? acl) ? acl : _stored[path] = await ReadAsync(path, cancellationToken);
+
+    /// <summary>Finds the nearest ACL other than the open one, at or above a path that need not exist.</summary>
+    public async Task<EffectiveAcl> GetEffectiveAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        for (ZnodePath owner = path; ; owner = owner.Parent)
+        {
+            IReadOnlyList<Acl> acl = await GetStoredAsync(owner, cancellationToken) ?? Acl.Open;
+
+            // An ancestor that denies this client cannot be governing a znode that admits it.
+            if (acl.Count == 0 && owner != path)
+                return EffectiveAcl.None;
+            if (!IsOpen(acl))
+                return new(owner, acl);
+            if (owner.IsRoot)
+                return EffectiveAcl.None;
+        }
+    }
+
+    private async Task<bool> AskServersAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { IncludeMetrics = true }, cancellationToken);
+            EnsembleServer[] answered = [.. status.Servers.Where(static server => server.Problem is null)];
+            return answered.Length > 0 && answered.All(static server => server.Metrics.GetValueOrDefault("zk_inherit_acls") == "1");
+        }
+        catch (NotSupportedException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<IReadOnlyList<Acl>?> ReadAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetAclAsync(path, cancellationToken)).Entries;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return null;
+        }
+        catch (AccessDeniedException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,21 @@
+namespace Coordination.Recipes;
+
+/// <summary>Changes configuration keys. <c>AddConfiguration</c> registers a writer for its path, and tests can substitute it.</summary>
+/// <remarks>If a client has several sources, the writer changes the last one, which overrides the others.</remarks>
+public interface IConfigurationWriter
+{
+    /// <inheritdoc cref="ConfigurationWriter.SetAsync"/>
+    Task<ConfigurationCommit> SetAsync(string key, string? value, string? message = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="ConfigurationWriter.RemoveAsync"/>
+    Task<ConfigurationCommit> RemoveAsync(string key, string? message = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="ConfigurationWriter.ImportAsync"/>
+    Task<ConfigurationCommit> ImportAsync(string json, string? message = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="ConfigurationWriter.UndoAsync"/>
+    Task<ConfigurationCommit> UndoAsync(ConfigurationCommit commit, string? message = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="ConfigurationWriter.GetHistoryAsync"/>
+    Task<IReadOnlyList<ConfigurationRevision>> GetHistoryAsync(CancellationToken cancellationToken = default);
+}
