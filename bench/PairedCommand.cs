@@ -69,7 +69,8 @@ internal static class PairedCommand
             measure($"ensemble {work.Name}", side => work.Drive(ensembles[side], duration));
     }
 
-    private static string[] Compare(Func<int, Sample> drive, int count)
+    /// <summary>Returns the throughput of side 0, and the ratios of side 1 to it for throughput, median latency and CPU time.</summary>
+    public static string[] Compare(Func<int, Sample> drive, int count)
     {
         List<(Sample Before, Sample After)> pairs = [];
         for (int i = 0; i < count; i++)

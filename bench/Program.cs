@@ -36,6 +36,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     BackupCommand.Create(),
     ToolCommand.Create(),
     PairedCommand.Create(),
+    InheritedAclsCommand.Create(),
     DriveCommand.Create(),
     ClientCommand.Peer(),
     stubServer,

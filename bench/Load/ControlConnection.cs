@@ -52,6 +52,12 @@ internal sealed class ControlConnection : IDisposable
             throw new IOException($"Could not create {path}: {created}.");
     }
 
+    public void SetAcl(string path, Acl[] acl)
+    {
+        if (Call(OpCode.SetAcl, new SetAclRequest(path, acl, -1)) is not ErrorCode.Ok and var error)
+            throw new IOException($"Could not set the ACL of {path}: {error}.");
+    }
+
     public int CountChildren(string path)
     {
         _stream.Write(RequestFrames.Frame(OpCode.Exists, new ExistsRequest(path, Watch: false), ++_xid));

@@ -22,7 +22,7 @@ internal sealed class LoadDriver(LoadTarget target)
         control.Put("/bench", []);
         control.Put("/bench/c", []);
         for (int i = 0; i < sessions; i++)
-            control.Put(RequestFrames.KeyOf(i), new byte[valueSize]);
+            control.Put(RequestFrames.KeyOf(i, target.KeyParent), new byte[valueSize]);
         target.Settle();
     }
 
@@ -93,8 +93,8 @@ internal sealed class LoadDriver(LoadTarget target)
         Prepare(sessions.Length, cell.ValueSize);
         for (int i = 0; i < sessions.Length; i++)
         {
-            var frames = new RequestFrames(i, cell.ValueSize, "/bench/c");
-            sessions[i] = LoadSession.Open(target.Tls?.EndPoint ?? target.Of(i), frames, cell.Pipeline, target.Tls?.Options);
+            var frames = new RequestFrames(i, cell.ValueSize, "/bench/c", target.KeyParent);
+            sessions[i] = LoadSession.Open(target.Tls?.EndPoint ?? target.Of(i), frames, cell.Pipeline, target.Tls?.Options, target.Credentials);
         }
 
         return sessions;

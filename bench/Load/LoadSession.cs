@@ -42,7 +42,8 @@ internal sealed class LoadSession : IDisposable
 
     public long Errors { get; private set; }
 
-    public static LoadSession Open(IPEndPoint server, RequestFrames frames, int pipeline, SslClientAuthenticationOptions? tls = null)
+    public static LoadSession Open(
+        IPEndPoint server, RequestFrames frames, int pipeline, SslClientAuthenticationOptions? tls = null, AuthPacket? credentials = null)
     {
         var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000 };
         socket.Connect(server);
@@ -55,6 +56,12 @@ internal sealed class LoadSession : IDisposable
         }
 
         ControlConnection.Handshake(stream, timeoutMilliseconds: 30_000);
+        if (credentials is { } packet)
+        {
+            stream.Write(RequestFrames.Frame(OpCode.Auth, packet));
+            _ = ControlConnection.ReadFrame(stream);
+        }
+
         return new LoadSession(stream, (int)socket.Handle, frames, pipeline);
     }
 

@@ -18,6 +18,12 @@ internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyL
     /// <summary>The TLS port for the measured sessions of a <see cref="LoadDriver"/>, or null for plain text.</summary>
     public (IPEndPoint EndPoint, SslClientAuthenticationOptions Options)? Tls { get; init; }
 
+    /// <summary>The parent of the znodes that a <see cref="LoadDriver"/> reads and sets.</summary>
+    public string KeyParent { get; init; } = RequestFrames.KeyParent;
+
+    /// <summary>The credentials of the measured sessions, or null for none.</summary>
+    public AuthPacket? Credentials { get; init; }
+
     public int Servers => endPoints.Count;
 
     public int FirstProcess => processes[0];

@@ -10,6 +10,8 @@ namespace Coordination.Bench.Load;
 /// </summary>
 internal sealed class RequestFrames
 {
+    public const string KeyParent = "/bench";
+
     private const int XidOffset = sizeof(int);
     private const int PathOffset = sizeof(int) + RequestHeader.Size + sizeof(int);
 
@@ -22,13 +24,13 @@ internal sealed class RequestFrames
     private readonly byte[] _delete;
     private readonly int _serialOffset;
 
-    public RequestFrames(int session, int valueSize, string createParent)
+    public RequestFrames(int session, int valueSize, string createParent, string keyParent = KeyParent)
     {
         byte[] value = new byte[valueSize];
         for (int i = 0; i < value.Length; i++)
             value[i] = (byte)('a' + (i % 26));
 
-        string key = KeyOf(session);
+        string key = KeyOf(session, keyParent);
         string created = $"{createParent}/{session:D4}-";
         _serialOffset = PathOffset + Encoding.UTF8.GetByteCount(created);
         created += "0000000000";
@@ -38,7 +40,7 @@ internal sealed class RequestFrames
         _delete = Frame(OpCode.Delete, new DeleteRequest(created, -1));
     }
 
-    public static string KeyOf(int session) => $"/bench/k{session:D4}";
+    public static string KeyOf(int session, string parent = KeyParent) => $"{parent}/k{session:D4}";
 
     public int LargestFrame => Math.Max(_set.Length, _create.Length);
 
