@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
@@ -39,6 +40,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         RequireFreeTargets();
         if (ChecksOldEnsemble && source.Storage is { } old)
             OldEnsemble.RequireUnlocked(old);
+        List<string> revoked = await ReadLaterRevocationsAsync(point, cancellationToken);
         PastState past = await source.LoadAsync(call, point, cancellationToken);
         if (source.Storage is null && RestoredState.IsFresh(past.State) && IsRecent(past.State))
         {
@@ -51,7 +53,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
             .Concat([past.State.LastZxid.Epoch, new Zxid(AboveToken).Epoch]).Max();
         int hold = (int)Math.Clamp(Hold.TotalMilliseconds, past.LongestTimeout, int.MaxValue);
         RecoveredState state = await Blocking.RunAsync(
-            call, "Restoring", () => RestoredState.Create(past.State.Tree, RestoreEpoch.Choose(known, Now), hold, Now), cancellationToken);
+            call, "Restoring", () => RestoredState.Create(past.State.Tree, RestoreEpoch.Choose(known, Now), hold, Now, revoked), cancellationToken);
 
         string[] moved = await InstallAsync(state, firstJoined: 1, cancellationToken);
         Warn(state.LastZxid.Epoch, past, silent);
@@ -83,6 +85,38 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
     }
 
     private static bool IsRecent(RecoveredState state) => Now - RestoredState.TimeOf(state) < JoinMilliseconds;
+
+    /// <summary>Reads the revoked keys from the data that the restore discards: the rest of the source's history, and the targets.</summary>
+    private async Task<List<string>> ReadLaterRevocationsAsync(RestorePoint point, CancellationToken cancellationToken)
+    {
+        List<StorageOptions> discarded = [.. targets.Where(target => target != source.Storage && RestoreTarget.HasData(Disk, target))];
+        if (point != default && source.Storage is { } history)
+            discarded.Add(history);
+
+        List<string> keys = [];
+        foreach (StorageOptions storage in discarded)
+        {
+            if (await Blocking.RunAsync(call, $"Reading {storage.DataDirectory}", () => TryRead(storage), cancellationToken) is { } found)
+                keys.AddRange(found);
+            else
+                call.Output.Note($"Cannot read the newest state in {storage.DataDirectory}. Repeat any recent certificate revocations.");
+        }
+
+        return keys;
+
+        List<string>? TryRead(StorageOptions storage)
+        {
+            try
+            {
+                return RevocationList.KeysIn(RetainedHistory.Load(Disk, storage, default, cancellationToken).State.Tree);
+            }
+            catch (Exception e) when (e is not OperationCanceledException)
+            {
+                // Damage to this data is often the reason for the restore, so no kind of damage may prevent it.
+                return null;
+            }
+        }
+    }
 
     /// <summary>Returns a warning if a target does not seem to contain all of a member's old data, or else null.</summary>
     private string? WarningFor(StorageOptions target)

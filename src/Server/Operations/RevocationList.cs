@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
@@ -12,6 +14,16 @@ internal static class RevocationList
     private const int KeyLength = 64;
 
     private static readonly SearchValues<char> KeyDigits = SearchValues.Create("0123456789abcdef");
+
+    public static string PathOf(string key) => Below + key;
+
+    public static List<string> KeysIn(DataTree tree)
+    {
+        List<string> keys = [];
+        for (Znode? entry = tree.Find(Path)?.FirstChild; entry is not null; entry = entry.Value.NextSibling)
+            keys.Add(Encoding.UTF8.GetString(entry.Value.Name));
+        return keys;
+    }
 
     public static bool Covers(string path) => path == Path || path.StartsWith(Below, StringComparison.Ordinal);
 

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Storage;
 using Coordination.Server.Tree;
@@ -55,10 +56,11 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
             SnapshotUpload upload = new(disk, storage, options.DiskReserve, options.MemoryBudget);
             (LoadedTree content, Zxid newest) = await upload.LoadAsync(snapshot, cancellationToken).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
+            List<string> revoked = await loop.CallAsync(static (replica, _) => RevocationList.KeysIn(replica.State.Tree)).ConfigureAwait(false);
             Zxid last = await loop.RestoreAsync(dependencies =>
             {
                 RestoreInstaller installer = new(dependencies.Storage, disk, storage);
-                RecoveredState state = installer.Install(content, newest, longestTimeout, dependencies.Clock.Now.WallMilliseconds);
+                RecoveredState state = installer.Install(content, newest, longestTimeout, dependencies.Clock.Now.WallMilliseconds, revoked);
                 dependencies.Log.Runtime.Restored(newest, state.LastZxid, RestoredState.HoldOf(state));
                 return state;
             }).ConfigureAwait(false);

@@ -14,11 +14,11 @@ internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, Storage
     /// <param name="longestTimeout">The longest timeout that a session of this server can have, in milliseconds.</param>
     /// <exception cref="BackupException">The restore is impossible, and the old data is unchanged.</exception>
     /// <exception cref="StorageException">The state of the disk is unknown. This is fatal.</exception>
-    public RecoveredState Install(LoadedTree content, Zxid newest, int longestTimeout, long wallMilliseconds)
+    public RecoveredState Install(LoadedTree content, Zxid newest, int longestTimeout, long wallMilliseconds, IEnumerable<string>? revokedKeys = null)
     {
         int epoch = RestoreEpoch.Choose(Math.Max(newest.Epoch, engine.Last.Epoch), wallMilliseconds);
         int hold = content.Sessions.Select(static session => session.TimeoutMilliseconds).Append(longestTimeout).Max();
-        RecoveredState state = RestoredState.Create(content.Tree, epoch, hold, wallMilliseconds);
+        RecoveredState state = RestoredState.Create(content.Tree, epoch, hold, wallMilliseconds, revokedKeys);
 
         // Delete any epoch files left from when this server was an ensemble member. Their epochs would be older than the restored data,
         // which would stop the server from rejoining an ensemble. A standalone server does not need them, so they can be deleted before the

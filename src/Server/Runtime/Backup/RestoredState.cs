@@ -14,18 +14,32 @@ internal static class RestoredState
 {
     /// <summary>Removes the sessions, their ephemeral znodes and the member list in place, and adds a new ensemble identity.</summary>
     /// <param name="holdMilliseconds">The longest known timeout of a session from before the restore.</param>
-    public static RecoveredState Create(DataTree tree, int epoch, int holdMilliseconds, long wallMilliseconds)
+    /// <param name="revokedKeys">The keys that newer data revokes. They are added, so that going back in time does not readmit them.</param>
+    public static RecoveredState Create(
+        DataTree tree, int epoch, int holdMilliseconds, long wallMilliseconds, IEnumerable<string>? revokedKeys = null)
     {
         PersistedSession hold = new(RestoreHold.SessionId, Math.Max(holdMilliseconds, RestoreHold.MinMilliseconds));
         RecoveredState state = new(tree, [hold], Zxid.Create(epoch, 0));
         foreach (long owner in tree.Indexes.SessionsWithEphemerals())
             Apply(owner, new CloseSessionTransaction([]));
+        foreach (string key in revokedKeys ?? [])
+        {
+            CreateIfMissing(RevocationList.Path);
+            CreateIfMissing(RevocationList.PathOf(key));
+        }
+
         Apply(0, EnsembleIdentity.Replace(Guid.NewGuid()));
 
         // The new ensemble must not adopt the member list of the old one.
         if (tree.Find(ReconfigOperation.ConfigPath) is { } members)
             tree.Overwrite(members, []);
         return state;
+
+        void CreateIfMissing(string path)
+        {
+            if (tree.Find(path) is null)
+                Apply(0, new CreateTransaction(OpCode.Create, path, [], AclTable.OpenList, ephemeral: false, parentCversion: -1));
+        }
 
         void Apply(long session, TransactionRecord record) =>
             state.Replay(new Transaction(new TransactionHeader(session, 0, state.LastZxid.Next, wallMilliseconds), record, null));

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
@@ -55,11 +54,8 @@ internal sealed class RevocationGuard
         if (version == _version)
             return false;
 
-        HashSet<string> keys = new(StringComparer.Ordinal);
-        for (Znode? entry = list?.FirstChild; entry is not null; entry = entry.Value.NextSibling)
-            keys.Add(Encoding.UTF8.GetString(entry.Value.Name));
         _version = version;
-        _keys = keys;
+        _keys = new(RevocationList.KeysIn(_replica.State.Tree), StringComparer.Ordinal);
         Changed?.Invoke(this, EventArgs.Empty);
         return true;
     }

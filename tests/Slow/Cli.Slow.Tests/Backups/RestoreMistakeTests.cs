@@ -19,6 +19,36 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Restoring_an_earlier_state_keeps_later_certificate_revocations(bool overwrites)
+    {
+        string entry = $"/zookeeper/revoked/{new string('a', 64)}";
+        ServerProcessOptions options = new()
+        {
+            DataDirectory = _tool.Directory.Combine("data"),
+            Configuration = new Dictionary<string, string> { ["DigestAuthenticationProvider.superDigest"] = DigestIdentity.Create("super", "pw") },
+        };
+        await using (CoordinationProcess server = await CoordinationProcess.StartAsync(options, Cancellation))
+        {
+            using RawClient admin = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString), 30_000);
+            await admin.CallAsync(OpCode.Auth, new AuthPacket(0, "digest", "super:pw"u8.ToArray()));
+            foreach (string path in (string[])["/zookeeper/revoked", entry, "/later"])
+                await admin.CallAsync(OpCode.Create, new CreateRequest(path, [], Acl.Open, CreateMode.Persistent));
+        }
+
+        string[] restore = overwrites
+            ? ["restore", WriteRestoredSnapshot("old", TimeSpan.FromDays(2)), "--data-dir", "data", "--overwrite", "--json"]
+            : ["restore", "data", "--to", "1", "--data-dir", "new", "--json"];
+        string snapshot = (await _tool.SucceedAsync(restore)).Json.GetProperty("snapshot").GetString()!;
+
+        DataTree tree = BackupFile.Load(PhysicalDisk.Instance, snapshot).State.Tree;
+        Assert.NotNull(tree.Find(entry));
+        Assert.Null(tree.Find("/later"));
+        await _tool.SucceedAsync("restore", snapshot, "--join", "--data-dir", "second");
+    }
+
     [Fact]
     public async Task Restore_with_the_join_option_is_refused_if_it_would_lower_the_zxid_of_a_standalone_server()
     {
