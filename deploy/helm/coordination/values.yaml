@@ -54,6 +54,9 @@ sessionSecret:
   existingSecret: ""
   key: secret
 
+# Whether a znode with the open ACL is governed by its nearest ancestor that has another ACL. Needs sessionSecret.
+inheritAcls: false
+
 # Needs the Prometheus Operator. Its Prometheus usually selects ServiceMonitors by label.
 serviceMonitor:
   enabled: false

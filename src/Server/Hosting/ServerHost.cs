@@ -264,7 +264,7 @@ internal sealed class ServerHost : IAsyncDisposable
 
     private async Task ListenAsync(CoordinationServerOptions options, CancellationToken cancellationToken)
     {
-        foreach (string warning in options.Warnings)
+        foreach (string warning in options.Warnings.Concat(IsolationWarnings.For(options)))
             _log.Configuration(warning);
         if (!options.ForceSync)
             _log.NoSync();

@@ -42,6 +42,6 @@ internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
             return ErrorCode.NoNode;
 
         znode = found;
-        return AccessControl.Allows(state.GoverningAcl(znode), Permissions.Read, caller.Identities) ? ErrorCode.Ok : ErrorCode.NoAuth;
+        return caller.Identities.MayRead(state.GoverningAcl(znode)) ? ErrorCode.Ok : ErrorCode.NoAuth;
     }
 }

@@ -23,6 +23,7 @@ internal sealed class Identities
     private byte[]? _address;
     private Acl[]? _askedList;
     private Permissions _granted;
+    private Acl[]? _readableList;
 
     /// <summary>Creates the identities of a new connection.</summary>
     /// <param name="certificateSubject">The verified client certificate's subject in RFC 2253 format, or null.</param>
@@ -111,6 +112,21 @@ internal sealed class Identities
 
         _askedList = list;
         return _granted;
+    }
+
+    /// <summary>
+    /// Whether an ACL grants READ. The last ACL that did is cached, because one inherited ACL usually governs all of a client's reads. That
+    /// is safe because a stored ACL never changes, and a connection never loses an identity.
+    /// </summary>
+    public bool MayRead(Acl[] list)
+    {
+        if (ReferenceEquals(list, _readableList))
+            return true;
+        if (!AccessControl.Allows(list, Permissions.Read, this))
+            return false;
+
+        _readableList = list;
+        return true;
     }
 
     /// <summary>Adds an identity, unless the connection already has it.</summary>

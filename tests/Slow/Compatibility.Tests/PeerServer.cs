@@ -20,7 +20,7 @@ internal sealed class PeerServer : IAsyncDisposable
 {
     private readonly IAsyncDisposable _server;
 
-    private PeerServer(IAsyncDisposable server, string connectionString)
+    public PeerServer(IAsyncDisposable server, string connectionString)
     {
         _server = server;
         ConnectionString = connectionString;

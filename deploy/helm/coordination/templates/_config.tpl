@@ -36,6 +36,12 @@ sslQuorumReloadCertFiles=true
 {{- if (.Values.sessionSecret).existingSecret }}
 coordination.ensembleSecretFile=/secrets/session/{{ include "coordination.value" (list . "sessionSecret.key" "secret") }}
 {{- end }}
+{{- if .Values.inheritAcls }}
+{{- if not (or (.Values.sessionSecret).existingSecret (hasKey (default dict .Values.config) "coordination.ensembleSecretFile")) }}
+{{- fail "inheritAcls needs sessionSecret.existingSecret. Without it, one application can take over the sessions of another" }}
+{{- end }}
+coordination.inheritAcls=true
+{{- end }}
 {{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
 server.{{ $id }}={{ include "coordination.host" (list $ $id) }}:{{ $.Values.ports.quorum }}:{{ $.Values.ports.election }}
 {{- if $hasPlaintext }};{{ $.Values.ports.client }}{{ end }}

@@ -25,6 +25,9 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
     /// <summary>Whether the caller must pass the <see cref="AdminAuthorizer"/>.</summary>
     public bool IsProtected { get; init; }
 
+    /// <summary>Whether the reply names the znodes of all clients. With inherited ACLs, such a command needs authorization.</summary>
+    public bool ListsPaths { get; init; }
+
     /// <summary>Whether the command and the enumeration of its result run on the event loop. If so, they must not do I/O.</summary>
     public bool RunsOnLoop { get; init; }
 
@@ -48,7 +51,7 @@ internal static class AdminCommands
         new(["connection_stat_reset", "crst"], ResetConnections) { IsProtected = true, RunsOnLoop = true },
         new(["connections", "cons"], static call => AdminListings.Connections(call, brief: false)) { RunsOnLoop = true },
         new(["dirs"], static call => [("datadir_size", call.Disk!.DataBytes), ("logdir_size", call.Disk.LogBytes)]) { ReadsDisk = true },
-        new(["dump"], AdminListings.Sessions) { RunsOnLoop = true },
+        new(["dump"], AdminListings.Sessions) { RunsOnLoop = true, ListsPaths = true },
         new([EndHoldCommand.Name], null) { IsProtected = true, Method = "POST" },
         new(["environment", "env", "envi"], static _ => EnviCommand.Properties()) { NeedsQuorum = false },
         new(["get_trace_mask", "gtmk"], static call => [("tracemask", call.Server.TraceMask.Value)]) { NeedsQuorum = false },
@@ -77,8 +80,8 @@ internal static class AdminCommands
         new([TransferCommand.Name], null) { IsProtected = true, Method = "POST" },
         new(["voting_view"], AdminEnsembleCommands.VotingView) { RunsOnLoop = true },
         new(["watch_summary", "wchs"], AdminListings.WatchSummary) { RunsOnLoop = true },
-        new(["watches", "wchc"], AdminListings.WatchesBySession) { RunsOnLoop = true },
-        new(["watches_by_path", "wchp"], AdminListings.WatchesByPath) { RunsOnLoop = true },
+        new(["watches", "wchc"], AdminListings.WatchesBySession) { RunsOnLoop = true, ListsPaths = true },
+        new(["watches_by_path", "wchp"], AdminListings.WatchesByPath) { RunsOnLoop = true, ListsPaths = true },
         new(["zabstate"], AdminEnsembleCommands.ZabState) { RunsOnLoop = true, NeedsQuorum = false },
     ];
 

@@ -133,7 +133,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     internal AuthId[] AuthIds => _authIds is { } known && known.Length == Identities.Count ? known : _authIds = Identities.ToAuthIds();
 
     /// <inheritdoc/>
-    public override bool MayRead(Acl[] acl) => AccessControl.Allows(acl, Permissions.Read, Identities);
+    public override bool MayRead(Acl[] acl) => Identities.MayRead(acl);
 
     internal void Enter(ReplyWriter replies, ReplicaContext context, string? certificateSubject)
     {

@@ -145,6 +145,20 @@ public sealed class AdminSecurityTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await GetSecurelyAsync(server, authority, authority.Issue("CN=ops"), Reset)).Status);
     }
 
+    [Fact]
+    public async Task With_inherited_ACLs_the_commands_that_list_paths_need_authorization()
+    {
+        CoordinationServerOptions options = Options();
+        options.Security.InheritAcls = true;
+        await using TestServer server = await TestServer.StartAsync(options);
+
+        foreach (string path in (string[])["/commands/dump", "/commands/wchc", "/commands/wchp"])
+        {
+            Assert.Equal(HttpStatusCode.Unauthorized, (await server.Host.GetAsync(path)).Status);
+            Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync(path, Super)).Status);
+        }
+    }
+
     private static async Task SetRootAclAsync(TestServer server, params Acl[] acl)
     {
         using RawClient client = await server.ConnectAsync();

@@ -37,6 +37,14 @@ internal sealed class TlsFixture : IAsyncDisposable
         return fixture;
     }
 
+    public async Task RestartAsync(Action<CoordinationServerOptions>? configure = null)
+    {
+        CoordinationServerOptions options = await Server.Host.QueryAsync(static server => server.Options);
+        await Server.DisposeAsync();
+        configure?.Invoke(options);
+        Server = await TestServer.StartAsync(options);
+    }
+
     /// <summary>Connects and completes the TLS handshake, without opening a session.</summary>
     public async Task<RawClient> DialAsync(X509Certificate2? certificate, IPEndPoint? endpoint = null, SslProtocols protocols = SslProtocols.None)
     {

@@ -31,7 +31,7 @@ public sealed class ChartValuesTests : IDisposable
 
     private const string Everything = "tls.client.enabled=true,tls.client.existingSecret=a,tls.members.enabled=true,"
         + "tls.members.existingSecret=b,sessionSecret.existingSecret=c,superuser.existingSecret=d,backup.enabled=true,"
-        + "backup.existingClaim=e,serviceMonitor.enabled=true,podLabels.team=7";
+        + "backup.existingClaim=e,serviceMonitor.enabled=true,podLabels.team=7,inheritAcls=true";
 
     private readonly TempDirectory _home = new();
 
@@ -43,6 +43,15 @@ public sealed class ChartValuesTests : IDisposable
         Assert.Equal(installed, await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, "--is-upgrade"));
         Assert.Equal(installed, await HelmChart.RenderAsync(_home, "bootstrap=true"));
         Assert.Contains("db.autocreate=false", installed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task ACL_inheritance_is_off_by_default_and_needs_a_session_secret()
+    {
+        Assert.DoesNotContain("inheritAcls", await HelmChart.RenderAsync(_home), StringComparison.Ordinal);
+        Assert.Contains("coordination.inheritAcls=true\n", await HelmChart.RenderAsync(_home, Everything), StringComparison.Ordinal);
+        Exception refusal = await Assert.ThrowsAnyAsync<Exception>(() => HelmChart.RenderAsync(_home, "inheritAcls=true"));
+        Assert.Contains("needs sessionSecret", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]

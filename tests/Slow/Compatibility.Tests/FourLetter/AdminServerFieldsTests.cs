@@ -48,7 +48,11 @@ public sealed partial class AdminServerFieldsTests
         }
 
         (string apacheMonitor, string coordinationMonitor) = await BothAsync("/monitor");
-        string[] ownKeys = ["ready", "unread_bytes", "disk_rejected_writes", "fsync_threshold_exceed_count", "memory_", "admin_users"];
+        string[] ownKeys =
+        [
+            "ready", "unread_bytes", "disk_rejected_writes", "fsync_threshold_exceed_count", "memory_", "admin_users",
+            "inherit_acls", "revoked_certificates",
+        ];
         Assert.Equal([], Shape(coordinationMonitor).Except(Shape(apacheMonitor))
             .Where(line => !ownKeys.Any(key => line.Contains($"\"{key}", StringComparison.Ordinal))));
         foreach (string key in (string[])["znode_count", "watch_count", "approximate_data_size", "sum_a_write_per_namespace", "server_state"])

@@ -1,0 +1,58 @@
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+using Coordination.Server.Replication;
+
+namespace Coordination.Server.Tests.Operations;
+
+public sealed class RevocationListTests
+{
+    private const string List = "/zookeeper/revoked";
+
+    private static readonly string Entry = $"{List}/{new string('a', 64)}";
+
+    private static readonly ReplicaOptions Options = new() { Access = new AccessRules { HasX509 = true, SuperSubject = "CN=admin" } };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_superuser_changes_the_list_although_its_ACL_is_open(bool skipsAcls)
+    {
+        ReplicaDriver driver = new(Options with { Access = Options.Access with { SkipsLists = skipsAcls } });
+        (TestClient admin, TestClient app) = (driver.Connect(certificateSubject: "CN=admin"), driver.Connect(certificateSubject: "CN=app"));
+
+        foreach (string path in (string[])[List, Entry])
+        {
+            Assert.Equal(ErrorCode.NoAuth, app.Create(path).Error);
+            Assert.Equal(ErrorCode.NoAuth, app.MultiResults(new MultiOperation(OpCode.Create, path, [], Acl.Open))[0].Error);
+            admin.CreateOrFail(path);
+            Assert.Equal(ErrorCode.NoAuth, app.SetData(path, [1]).Error);
+            Assert.Equal(ErrorCode.NoAuth, app.Error(OpCode.SetAcl, new SetAclRequest(path, Acl.Open, -1)));
+            Assert.Equal(ErrorCode.NoAuth, app.Delete(path).Error);
+        }
+
+        Assert.Equal(ErrorCode.Ok, admin.Delete(Entry).Error);
+        Assert.Equal(ErrorCode.Ok, app.Create(List + "-other").Error);
+    }
+
+    [Theory]
+    [InlineData('A', 64, CreateMode.Persistent)]
+    [InlineData('a', 40, CreateMode.Persistent)]
+    [InlineData('a', 64, CreateMode.Ephemeral)]
+    [InlineData('a', 54, CreateMode.PersistentSequential)]
+    public void Entry_that_would_not_revoke_a_key_for_good_is_rejected(char digit, int length, CreateMode mode)
+    {
+        TestClient admin = new ReplicaDriver(Options).Connect(certificateSubject: "CN=admin");
+        admin.CreateOrFail(List);
+
+        Assert.Equal(ErrorCode.BadArguments, admin.Create($"{List}/{new string(digit, length)}", mode: mode).Error);
+    }
+
+    [Fact]
+    public void Full_tree_does_not_prevent_a_revocation()
+    {
+        TestClient admin = new ReplicaDriver(Options with { MaxTreeBytes = 1 }).Connect(certificateSubject: "CN=admin");
+
+        Assert.Equal(GrowthGuard.RejectionCode, admin.Create("/a").Error);
+        Assert.Equal((ErrorCode.Ok, ErrorCode.Ok), (admin.Create(List).Error, admin.Create(Entry).Error));
+    }
+}
