@@ -75,10 +75,13 @@ internal sealed class DataTree
         for (int slot = znode.Slot; slot != 0;)
         {
             ref ZnodeRecord record = ref _store[slot];
+            slot = record.Parent;
+            if (record.AclId == AclTable.OpenId)
+                continue;
+
             Acl[] acl = Acls.Get(record.AclId);
             if (!AclTable.CanInherit(acl))
                 return acl;
-            slot = record.Parent;
         }
 
         return AclTable.OpenList;

@@ -74,7 +74,7 @@ public sealed class InheritedAclTests
     }
 
     [Fact]
-    public void End_of_a_session_reveals_neither_its_protected_ephemerals_nor_their_siblings()
+    public void Delete_events_reveal_neither_protected_siblings_nor_the_ephemerals_of_a_closed_session()
     {
         (TestClient owner, TestClient other) = (AsOwner(_driver.Connect()), _driver.Connect());
         owner.CreateOrFail("/orders");
@@ -87,6 +87,7 @@ public sealed class InheritedAclTests
         Protect(owner, "/orders");
         Assert.Equal(["/orders/lock/other"], other.Call(OpCode.GetEphemerals, new GetEphemeralsRequest("/")).Read<GetEphemeralsResponse>().Paths!);
 
+        owner.Delete("/orders/lock/public");
         owner.Call(OpCode.CloseSession, default(EmptyRecord));
 
         // Events fails if a list of siblings follows the event.
