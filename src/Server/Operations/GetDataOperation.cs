@@ -38,10 +38,10 @@ internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
     public static ErrorCode Find(ReadOnlySpan<char> path, CommittedState state, ICaller caller, out Znode znode)
     {
         znode = default;
-        if (state.Tree.Find(path) is not { } found)
+        if (state.Tree.Find(path, state.Access.InheritsAcls, out Acl[] acl) is not { } found)
             return ErrorCode.NoNode;
 
         znode = found;
-        return caller.Identities.MayRead(state.GoverningAcl(znode)) ? ErrorCode.Ok : ErrorCode.NoAuth;
+        return caller.Identities.MayRead(acl) ? ErrorCode.Ok : ErrorCode.NoAuth;
     }
 }

@@ -67,6 +67,16 @@ internal sealed class DataTree
     /// <summary>Finds a znode. As in Apache, both "/" and the empty string refer to the root.</summary>
     public Znode? Find(ReadOnlySpan<char> path) => HandleOf(_store.Find(path));
 
+    /// <summary>Finds a znode and its ACL: the <see cref="InheritedAcl"/> if <paramref name="inherits"/> is set, or else its own.</summary>
+    public Znode? Find(ReadOnlySpan<char> path, bool inherits, out Acl[] acl)
+    {
+        int slot = _store.Find(path, inherits, out int holder);
+        acl = AclTable.OpenList;
+        if (slot != 0)
+            acl = inherits ? InheritedAcl(new Znode(_store, holder)) : Acls.Get(_store[slot].AclId);
+        return HandleOf(slot);
+    }
+
     public Znode? FindChild(Znode parent, ReadOnlySpan<char> name) => HandleOf(_store.FindChild(parent.Slot, name));
 
     /// <summary>Returns the first ACL that is not open on the way from a znode up to the root, or the open ACL if there is none.</summary>

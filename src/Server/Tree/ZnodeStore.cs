@@ -38,8 +38,13 @@ internal sealed class ZnodeStore
     public ref ZnodeRecord this[int slot] => ref _znodes[slot];
 
     /// <summary>Returns the slot of a path, or 0 if it does not exist. Both "/" and the empty string refer to the root.</summary>
-    public int Find(ReadOnlySpan<char> path)
+    public int Find(ReadOnlySpan<char> path) => Find(path, tracksAcls: false, out _);
+
+    /// <summary>Finds a path, and can note its ACLs on the way down, which is cheaper than walking back up.</summary>
+    /// <param name="aclHolder">With <paramref name="tracksAcls"/>, the last znode on the path with an entry in the ACL table, or the root.</param>
+    public int Find(ReadOnlySpan<char> path, bool tracksAcls, out int aclHolder)
     {
+        aclHolder = Root;
         if (path.Length <= 1)
             return path is "" or "/" ? Root : 0;
         if (path[0] != '/')
@@ -53,6 +58,8 @@ internal sealed class ZnodeStore
             ReadOnlySpan<char> name = end < 0 ? path : path[..end];
             path = path[name.Length..];
             slot = FindChild(slot, name);
+            if (tracksAcls && slot != 0 && _znodes[slot].AclId != AclTable.OpenId)
+                aclHolder = slot;
         }
 
         return slot;
