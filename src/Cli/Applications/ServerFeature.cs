@@ -13,7 +13,7 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
 
     public static ServerFeature Revocation { get; } = new(
         "certificate revocation", "zk_revoked_certificates", static _ => true,
-        "Every member needs Coordination 0.3.0 or later with coordination.inheritAcls=true, and mntr in 4lw.commands.whitelist.");
+        "Every member needs Coordination 0.3.0 or later without coordination.ignoreRevocations, and mntr in 4lw.commands.whitelist.");
 
     public string Advice => advice;
 
@@ -25,7 +25,7 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
     {
         CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
         TimeSpan timeout = (await call.Connection.CreateOptionsAsync(cancellationToken)).ConnectTimeout;
-        return await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeMetrics = true }, cancellationToken);
+        return await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
     }
 
     /// <summary>Returns the addresses of the servers that answered, and did not confirm that they enforce this feature.</summary>
@@ -33,7 +33,7 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
         [.. status.Servers.Where(server => server.Problem is null && !IsEnforcedBy(server)).Select(static server => server.Address)];
 
     /// <summary>Throws unless every member confirms the feature, including the members that the connection string leaves out.</summary>
-    public async Task RequireAsync(Invocation call, Option<bool> skipUnreachable, CancellationToken cancellationToken)
+    public async Task<EnsembleStatus> RequireAsync(Invocation call, Option<bool> skipUnreachable, CancellationToken cancellationToken)
     {
         EnsembleStatus status = await ReadStatusAsync(call, cancellationToken);
         if (NotEnforcing(status) is [_, ..] servers)
@@ -56,6 +56,8 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
                 throw Refusal($"{problem} Start it, or pass {skipUnreachable.Name}.");
             call.Output.Warning($"{problem} Run 'coordination doctor' when it is back.");
         }
+
+        return status;
     }
 
     private static CliException Refusal(string reason) => new(ExitCodes.Rejected, $"{reason} Nothing was changed.");

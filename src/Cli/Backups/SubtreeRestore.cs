@@ -1,3 +1,4 @@
+using Coordination.Cli.Applications;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -40,6 +41,7 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
                 if (!isDryRun)
                     await ApplyAsync(client, plan, cancellationToken);
                 Report(into, plan, created.Distinct().Count(), overwritten.Count);
+                await OpenZnodeWarning.WarnAsync(call, isDryRun ? [] : created, cancellationToken);
                 return;
             }
             catch (CoordinationException e) when (attempt < Attempts && e is ZnodeExistsException or ZnodeNotFoundException or OutcomeUnknownException)

@@ -28,6 +28,9 @@ internal sealed class ContextAddCommand : CliCommand
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         string name = call.Get(_name);
+        if (call.Connection.Request.App is not null)
+            throw CliException.Usage("A context cannot store --app. Pass it to each command, or use --from with the application's context.json.");
+
         var store = new ContextStore(call.Terminal);
         string file = store.FileOf(name);
         if (File.Exists(file) && !call.Get(_overwrite))

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using Coordination.Cli.Applications;
 using Coordination.Cli.Backups;
 using Coordination.Cli.Contexts;
 using Coordination.Cli.Ensembles;
@@ -41,6 +42,7 @@ internal sealed class CommandTree
         ("Znodes", [.. ZnodeCommands.All()]),
         ("Configuration and recipes", [.. SettingCommands.All(), .. RecipeCommands.All()]),
         ("Servers", [.. ServerCommands.All()]),
+        ("Applications and certificates", [.. ApplicationCommands.All()]),
         ("Ensembles and backups", [.. EnsembleCommands.All(), .. BackupCommands.All()]),
         ("Tools", [.. ShellCommands.All(), .. UiCommands.All(), .. ContextCommands.All()]),
     ];

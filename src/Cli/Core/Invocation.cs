@@ -29,6 +29,8 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
     /// <summary>Whether the command runs in the interactive shell, where the session stays open after the command ends.</summary>
     public bool InShell { get; init; }
 
+    private bool HasYes => parsed.CommandResult.Command is CliCommand { Yes: { } yes } && Get(yes);
+
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);
 
     /// <summary>Returns an argument's value, or its default. An array argument receives everything after <c>--</c> unchanged.</summary>
@@ -79,15 +81,33 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     public async Task ConfirmAsync(string question, CancellationToken cancellationToken)
     {
-        if (parsed.CommandResult.Command is CliCommand { Yes: { } yes } && Get(yes))
+        if (HasYes)
             return;
         if (!terminal.IsInputTerminal)
             throw new CliException(
                 ExitCodes.Declined, $"{question} Standard input is not a terminal, so pass --yes to confirm. Nothing was changed.");
 
+        if (!await OfferAsync(question, cancellationToken))
+            throw new CliException(ExitCodes.Declined, "Declined. Nothing was changed.");
+    }
+
+    /// <summary>Prints the consequences, even with <c>--yes</c>, and asks for confirmation if there are any.</summary>
+    public async Task ConfirmConsequencesAsync(IReadOnlyList<string> consequences, string question, CancellationToken cancellationToken)
+    {
+        foreach (string consequence in consequences)
+            output.Warning(consequence);
+        if (consequences.Count > 0)
+            await ConfirmAsync(question, cancellationToken);
+    }
+
+    /// <summary>Asks whether to take an optional step. Without a terminal, or with <c>--yes</c>, it does not ask and returns false.</summary>
+    public async Task<bool> OfferAsync(string question, CancellationToken cancellationToken)
+    {
+        if (HasYes || !terminal.IsInputTerminal)
+            return false;
+
         output.Prompt($"{question} [y/N] ");
         string? answer = await terminal.ReadLineAsync(hidden: false, cancellationToken);
-        if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
-            throw new CliException(ExitCodes.Declined, "Declined. Nothing was changed.");
+        return answer?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 }

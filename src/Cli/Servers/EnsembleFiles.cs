@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Coordination.Cli.Certificates;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Servers;
@@ -68,11 +69,8 @@ internal static class EnsembleFiles
         string secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n";
         foreach (PlannedMember member in plan.Members)
         {
-            string[] names = member.IsLoopback
-                ? [.. new[] { member.Host, "localhost", "127.0.0.1", "::1" }.Distinct(StringComparer.Ordinal)]
-                : [member.Host];
             files[$"{member.Folder}/zoo.cfg"] = ConfigurationOf(member, plan);
-            files[$"{member.Folder}/member.pem"] = members.Issue($"CN={member.Folder}", names);
+            files[$"{member.Folder}/member.pem"] = members.Issue($"CN={member.Folder}", EnsemblePlan.NamesOf(member.Host));
             files[$"{member.Folder}/members-ca.pem"] = members.RootPem;
             files[$"{member.Folder}/clients-ca.pem"] = clients.RootPem + members.RootPem;
             files[$"{member.Folder}/secret"] = secret;
@@ -86,7 +84,10 @@ internal static class EnsembleFiles
     private static string SettingsOf(EnsemblePlan plan, string folder)
     {
         var tls = new { Enabled = true, AuthoritiesFile = Path.Combine(folder, "ca.pem"), CertificateFile = Path.Combine(folder, "app.pem") };
-        return JsonText.Format(new { Coordination = new { plan.ConnectionString, Tls = tls } }, isIndented: true, keepsNames: true) + "\n";
+
+        // Both keys, so that this file overrides whichever one the application's own appsettings.json uses.
+        var settings = new { ConnectionStrings = new { Coordination = plan.ConnectionString }, Coordination = new { plan.ConnectionString, Tls = tls } };
+        return JsonText.Format(settings, isIndented: true, keepsNames: true) + "\n";
     }
 
     private static string ConfigurationOf(PlannedMember member, EnsemblePlan plan)
@@ -110,6 +111,9 @@ internal static class EnsembleFiles
 
             # Writes that exceed a limit from "coordination quota set" are rejected.
             enforceQuota=true
+
+            # A znode with the open ACL is governed by its nearest ancestor with another ACL. "coordination app add" needs this.
+            coordination.inheritAcls=true
 
             # Clients need TLS and a certificate. There is no plain-text port.
             secureClientPort={member.Ports.Client}{Loopback("secureClientPortAddress")}

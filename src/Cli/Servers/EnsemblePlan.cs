@@ -32,10 +32,16 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
     public static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
 
+    /// <summary>Returns the names that the certificate of a member on this host needs.</summary>
+    public static string[] NamesOf(string host) =>
+        IsLoopback(host) ? [.. new[] { host, "localhost", "127.0.0.1", "::1" }.Distinct(StringComparer.Ordinal)] : [host];
+
+    public static string[] ParseHostList(string text) => [.. Words(text).Select(ParseHost)];
+
     /// <summary>Parses the hosts of the three members, which must be either all the same or all different.</summary>
     public static string[] ParseHosts(string text)
     {
-        string[] hosts = [.. Words(text).Select(ParseHost)];
+        string[] hosts = ParseHostList(text);
         hosts = hosts is [var only] ? [only, only, only] : hosts;
         if (hosts.Length != Size || hosts.Distinct(StringComparer.Ordinal).Count() == 2)
             throw CliException.Usage("--hosts needs three different hosts, such as zk1,zk2,zk3, or one name of this machine.");

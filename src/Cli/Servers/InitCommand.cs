@@ -104,7 +104,10 @@ internal sealed class InitCommand : CliCommand
         yield return "Then check the ensemble as its administrator:";
         yield return $"  coordination status --context {Shown(EnsembleFiles.Context)}";
         yield return "";
-        yield return $"An application connects with the settings in {Shown(EnsembleFiles.ApplicationSettings)}.";
+        yield return "Give each application its own root, certificate and settings file, and each person a certificate:";
+        yield return $"  coordination app add orders --context {Shown(EnsembleFiles.Context)}";
+        yield return $"  coordination cert issue ann --read-only --context {Shown(EnsembleFiles.Context)}";
+        yield return "";
         yield return string.Create(
             CultureInfo.InvariantCulture,
             $"The certificates expire on {expiry:yyyy-MM-dd}. Keep {Shown("authority")} safe: its keys issue new ones.");

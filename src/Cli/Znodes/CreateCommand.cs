@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -44,6 +45,7 @@ internal sealed class CreateCommand : CliCommand
         }
 
         call.Output.Result(new ZnodeJson(created.Path.Value).WithStat(created.Stat), created.Path.Value);
+        await OpenZnodeWarning.WarnAsync(call, [created.Path], cancellationToken);
         if (call.Get(_ephemeral) && !call.InShell)
             call.Output.Warning(
                 "The ephemeral znode is deleted now, because the command exits. To keep it, create it in 'coordination shell'.");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -34,6 +35,7 @@ internal sealed class SetCommand : CliCommand
             stat = call.Get(_create)
                 ? await CreateAsync(client, path, value, cancellationToken)
                 : throw new CliException(ExitCodes.NotFound, $"The znode {path} does not exist. To create it, pass --create.", e);
+            await OpenZnodeWarning.WarnAsync(call, [path], cancellationToken);
         }
 
         call.Output.Result(new ZnodeJson(path.Value).WithStat(stat));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Coordination.Cli.Tests.Applications;
 using Coordination.Cli.Tests.Recipes;
 using Coordination.Server;
 using Coordination.Server.Tests.Releases;
@@ -37,6 +38,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunOfflineCommandsAsync();
         await RunDataCommandsAsync();
         await RunEnsembleCommandsAsync();
+        await RunApplicationCommandsAsync();
 
         // The 'lock' command is exempt, because it prints only the output of the program that it runs.
         string[] uncovered = [.. Commands(_tree.Root).OfType<CliCommand>().Except(_covered).Select(Help.FullName).Except(["coordination lock"])];
@@ -123,6 +125,18 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
             "status", "transfer 1", "backup backup.snapshot", "restore backup.snapshot --data-dir restored --skip-running-check",
             "members list", $"members add 2=127.0.0.1:{ports[1]}:{ports[2]} --client-port {ports[3]} --observer", "members remove 2");
         await RunAsync("end-hold --yes");
+    }
+
+    private async Task RunApplicationCommandsAsync()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync();
+        string[] commands =
+        [
+            "app add orders --max-znodes 100 --max-bytes 1MiB", "app list", "cert issue ann --read-only", "cert renew ann",
+            "cert revoke ann --previous --yes", "cert list", "app remove orders --yes",
+        ];
+        foreach (string command in commands)
+            Record(command, await server.SucceedAsync($"{command} --json"));
     }
 
     private static void Configure(CoordinationServerOptions options)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Server.Configuration;
+using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Cli.Tests.Servers;
 
@@ -19,6 +20,7 @@ public sealed class InitTests
             ServerConfiguration read = ServerConfiguration.Read(
                 Path.Combine(directory, $"member-{id}", "zoo.cfg"), [], new Dictionary<string, string>());
             Assert.Empty(read.Warnings);
+            Assert.True(read.Options.Security.InheritAcls);
             Assert.Equal(["super"], read.Options.Admin.Users);
             Assert.Equal((id, 2280 + id, false), (read.Options.Ensemble.MyId, read.Options.Tls.Port, read.Options.PlainPort));
         }
@@ -47,6 +49,20 @@ public sealed class InitTests
         using X509Certificate2 certificate = X509Certificate2.CreateFromPemFile(tool.Directory.Combine("ensemble/member-2/member.pem"));
         Assert.True(certificate.MatchesHostname("192.0.2.2"));
         Assert.False(certificate.MatchesHostname("zk1.example"));
+    }
+
+    [Theory]
+    [InlineData("ConnectionStrings:Coordination")]
+    [InlineData("Coordination:ConnectionString")]
+    public async Task The_application_settings_override_a_development_address(string key)
+    {
+        await using var tool = new TestTool();
+
+        await tool.SucceedAsync("init", "--hosts", "a,b,c");
+
+        IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection([new(key, "localhost:2181")])
+            .AddJsonFile(tool.Directory.Combine("ensemble/app/appsettings.json")).Build();
+        Assert.Equal("a:2281,b:2281,c:2281", configuration[key]);
     }
 
     [Fact]

@@ -23,6 +23,8 @@ internal static class Formats
     /// <summary>Formats a time as ISO 8601 in UTC.</summary>
     public static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
+    public static string Date(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+
     /// <summary>Formats a duration with its two largest units, such as <c>3m 20s</c>.</summary>
     public static string Duration(TimeSpan span) => span.TotalSeconds switch
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 
 namespace Coordination.Cli.Znodes;
@@ -10,7 +11,7 @@ internal sealed class ImportCommand : CliCommand
     private readonly Option<bool> _overwrite = ZnodeOptions.Flag("--overwrite", "Replace existing values that differ.");
     private readonly Option<bool> _skip = ZnodeOptions.Flag("--skip-existing", "Keep existing values that differ.");
     private readonly Option<bool> _noAcl =
-        ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes that everyone can access.");
+        ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes with the open ACL.");
     private readonly Option<bool> _noCounters = SequenceCounters.CreateSkipOption();
     private readonly Option<bool> _dryRun = ZnodeOptions.Flag("--dry-run", "Show what would change, and change nothing.");
 
@@ -84,5 +85,7 @@ internal sealed class ImportCommand : CliCommand
             await SubtreeWalker.PipelineAsync(widened, z => client.SetAclAsync(z.Path, z.Acl!, 0, CancellationToken.None).AsTask())
                 .CountAsync(CancellationToken.None);
         }
+
+        await OpenZnodeWarning.WarnAsync(call, plan.Missing.Select(static znode => znode.Path), cancellationToken);
     }
 }

@@ -20,18 +20,9 @@ internal abstract class QuotaCommand : CliCommand
     public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         ZnodePath typed = call.ResolvePath(call.Get(_path) ?? ".");
-        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
         ZnodePath path = call.ResolvePath((await call.Connection.GetSettingsAsync(cancellationToken)).ToServerPath(typed));
-        if (path == typed)
-        {
-            await RunAsync(call, client, path, cancellationToken);
-            return ExitCodes.Success;
-        }
-
-        CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
-        options.ConnectionString = options.ConnectionString.Split('/')[0];
-        await using CoordinationClient withoutChroot = ClientSettings.CreateClient(options);
-        await RunAsync(call, withoutChroot, path, cancellationToken);
+        await RunAsync(call, client, path, cancellationToken);
         return ExitCodes.Success;
     }
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using Coordination.Cli.Ensembles;
 using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Server.Operations;
 
 namespace Coordination.Cli.Znodes;
 
@@ -11,24 +10,37 @@ internal sealed class QuotaSetCommand : QuotaCommand
 {
     private readonly Option<int?> _count = ZnodeOptions.Number("--count", "The most znodes, including the root of the subtree.", 1);
     private readonly Option<bool> _soft = ZnodeOptions.Flag("--soft", "Only log writes that exceed these limits, instead of rejecting them.");
-    private readonly Option<long?> _bytes = new("--bytes")
-    {
-        Description = "The most data in all values together, such as 500KiB or 64MiB.",
-        HelpName = "size",
-        CustomParser = static result =>
-        {
-            long? size = ParseSize(result.Tokens[0].Value);
-            if (size is null)
-                result.AddError($"--bytes needs a size such as 4096, 500KiB or 1.5GiB, but is '{result.Tokens[0].Value}'.");
-            return size;
-        },
-    };
+    private readonly Option<long?> _bytes = SizeOption("--bytes", "The most data in all values together, such as 500KiB or 64MiB.");
 
     public QuotaSetCommand()
         : base("set", "Set the limits of a subtree.", needsPath: true, "coordination quota set /app --count 10000 --bytes 64MiB") =>
         AddAll(_count, _bytes, _soft);
 
     public override string Remarks => "A limit that you leave out keeps its value. Servers reject writes only with enforceQuota=true.";
+
+    public static Option<long?> SizeOption(string name, string description) => new(name)
+    {
+        Description = description,
+        HelpName = "size",
+        CustomParser = result =>
+        {
+            long? size = ParseSize(result.Tokens[0].Value);
+            if (size is null)
+                result.AddError($"{name} needs a size such as 4096, 500KiB or 1.5GiB, but is '{result.Tokens[0].Value}'.");
+            return size;
+        },
+    };
+
+    /// <summary>Warns if the quota of the path is already exceeded, or is not enforced.</summary>
+    public static async Task CheckAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        if ((await new QuotaStore(client).ReadAsync(cancellationToken)).Find(known => known.Path == path) is not { } quota)
+            return;
+        if (quota.Znodes.Used > quota.Znodes.Limit || quota.Bytes.Used > quota.Bytes.Limit)
+            call.Output.Warning($"{path} is already above its quota.");
+        if (quota.IsHard)
+            await CheckEnforcementAsync(call, client, cancellationToken);
+    }
 
     protected override async Task RunAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {
@@ -38,24 +50,9 @@ internal sealed class QuotaSetCommand : QuotaCommand
         await RequireSubtreeAsync(client, path, cancellationToken);
 
         var store = new QuotaStore(client);
-        List<StoredQuota> quotas = await store.ReadAsync(cancellationToken);
-        StoredQuota? existing = quotas.Find(quota => quota.Path == path);
-        if (existing is null && quotas.Find(quota => quota.Overlaps(path)) is { } other)
-            throw new CliException(ExitCodes.Conflict, $"{other.Path} already has a quota, and quotas cannot be nested. Remove that one first.");
-
-        QuotaText limits = existing?.Limits ?? new();
-        if (count is not null)
-            (limits.Count, limits.CountHardLimit) = (isSoft ? count.Value : -1, isSoft ? null : count);
-        if (bytes is not null)
-            (limits.Bytes, limits.ByteHardLimit) = (isSoft ? bytes.Value : -1, isSoft ? null : bytes);
-        await store.WriteAsync(path, limits, existing, cancellationToken);
-
-        List<StoredQuota> result = (await store.ReadAsync(cancellationToken)).FindAll(quota => quota.Path == path);
-        Show(call, result);
-        if (result.Exists(static quota => quota.Znodes.Used > quota.Znodes.Limit || quota.Bytes.Used > quota.Bytes.Limit))
-            call.Output.Warning($"{path} is already above its quota.");
-        if (result.Exists(static quota => quota.IsHard))
-            await CheckEnforcementAsync(call, client, cancellationToken);
+        await store.SetAsync(path, count, bytes, isSoft, cancellationToken);
+        Show(call, (await store.ReadAsync(cancellationToken)).FindAll(quota => quota.Path == path));
+        await CheckAsync(call, client, path, cancellationToken);
     }
 
     private static long? ParseSize(string text)
@@ -87,8 +84,7 @@ internal sealed class QuotaSetCommand : QuotaCommand
             throw CliException.Usage("The root cannot have a quota. Set one on each top-level znode instead.");
         if (path.IsAtOrBelow("/zookeeper"))
             throw CliException.Usage($"{path} belongs to the server and cannot have a quota.");
-        if (Array.Find(path.Value.Split('/'), static name => name is QuotaStore.LimitsName or QuotaStore.UsageName) is { } reserved)
-            throw CliException.Usage($"{path} cannot have a quota, because the name {reserved} is reserved.");
+        QuotaStore.RequireUnreserved(path);
 
         try
         {

@@ -31,7 +31,13 @@ internal sealed class QuotaStore(ICoordinationClient client)
     public const string LimitsName = "zookeeper_limits";
     public const string UsageName = "zookeeper_stats";
 
-    private static readonly ZnodePath Root = new("/zookeeper/quota");
+    public static readonly ZnodePath Root = new("/zookeeper/quota");
+
+    public static void RequireUnreserved(ZnodePath path)
+    {
+        if (Array.Find(path.Value.Split('/'), static name => name is LimitsName or UsageName) is { } reserved)
+            throw CliException.Usage($"{path} cannot have a quota, because the name {reserved} is reserved.");
+    }
 
     public async Task<List<StoredQuota>> ReadAsync(CancellationToken cancellationToken)
     {
@@ -48,6 +54,29 @@ internal sealed class QuotaStore(ICoordinationClient client)
                     all.GetValueOrDefault(limits.Path.Parent / UsageName) is { } usage ? QuotaText.Read(usage.Data.Span) : null))
                 .OrderBy(static quota => quota.Path, SubtreeWalker.TreeOrder),
         ];
+    }
+
+    /// <summary>Returns the quota of the path, or null if it has none. Throws if it cannot have one.</summary>
+    public async Task<StoredQuota?> FindForChangeAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        RequireUnreserved(path);
+        List<StoredQuota> quotas = await ReadAsync(cancellationToken);
+        StoredQuota? existing = quotas.Find(quota => quota.Path == path);
+        if (existing is null && quotas.Find(quota => quota.Overlaps(path)) is { } other)
+            throw new CliException(ExitCodes.Conflict, $"{other.Path} already has a quota, and quotas cannot be nested. Remove that one first.");
+        return existing;
+    }
+
+    /// <summary>Sets the limits that are not null.</summary>
+    public async Task SetAsync(ZnodePath path, long? count, long? bytes, bool isSoft, CancellationToken cancellationToken)
+    {
+        StoredQuota? existing = await FindForChangeAsync(path, cancellationToken);
+        QuotaText limits = existing?.Limits ?? new();
+        if (count is not null)
+            (limits.Count, limits.CountHardLimit) = (isSoft ? count.Value : -1, isSoft ? null : count);
+        if (bytes is not null)
+            (limits.Bytes, limits.ByteHardLimit) = (isSoft ? bytes.Value : -1, isSoft ? null : bytes);
+        await WriteAsync(path, limits, existing, cancellationToken);
     }
 
     /// <summary>Creates or changes a quota in one transaction. New znodes get the ACL of their nearest existing ancestor.</summary>

@@ -9,7 +9,7 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 public sealed class SecureEnsembleTests
 {
     // Generous timeouts, so that a busy machine does not cause an election.
-    private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
+    internal static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
 
     [Fact]
     public async Task Only_the_administrator_can_manage_an_ensemble_created_by_the_init_command()

@@ -2,9 +2,9 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Coordination.Cli.Servers;
+namespace Coordination.Cli.Certificates;
 
-/// <summary>A new certificate authority that issues PEM certificates with P-256 keys.</summary>
+/// <summary>A certificate authority that issues PEM certificates with P-256 keys.</summary>
 internal sealed class CertificateAuthority : IDisposable
 {
     /// <summary>The longest validity that macOS accepts for a server certificate.</summary>
@@ -13,7 +13,7 @@ internal sealed class CertificateAuthority : IDisposable
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
-    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly ECDsa _key;
     private readonly X509Certificate2 _root;
 
     // Backdate the certificates by a day, so that machines whose clocks are behind accept them too.
@@ -21,6 +21,8 @@ internal sealed class CertificateAuthority : IDisposable
 
     public CertificateAuthority(string name)
     {
+        _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+
         // The random suffix distinguishes the root certificates of two ensembles in one trust store.
         var request = new CertificateRequest($"CN={name} {RandomNumberGenerator.GetHexString(8)}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, critical: true));
@@ -29,7 +31,14 @@ internal sealed class CertificateAuthority : IDisposable
         _root = request.CreateSelfSigned(_start, _start.AddYears(10));
     }
 
-    public DateTimeOffset CertificateExpiry => _start.AddDays(CertificateDays);
+    private CertificateAuthority(X509Certificate2 root, ECDsa key)
+    {
+        (_root, _key) = (root, key);
+        _start = _start < new DateTimeOffset(root.NotBefore) ? new(root.NotBefore) : _start;
+    }
+
+    /// <summary>When a new certificate expires, which is never after the authority itself.</summary>
+    public DateTimeOffset CertificateExpiry => ((DateTimeOffset[])[_start.AddDays(CertificateDays), new(_root.NotAfter)]).Min();
 
     /// <summary>The root certificate, for trust stores.</summary>
     public string RootPem => _root.ExportCertificatePem() + "\n";
@@ -37,8 +46,39 @@ internal sealed class CertificateAuthority : IDisposable
     /// <summary>The root certificate and its private key.</summary>
     public string SecretPem => RootPem + _key.ExportPkcs8PrivateKeyPem() + "\n";
 
+    /// <summary>Loads an authority from a file with its <see cref="SecretPem"/>.</summary>
+    public static CertificateAuthority Load(string file)
+    {
+        try
+        {
+            string pem = CertificateFile.ReadText(file);
+            var root = X509Certificate2.CreateFromPem(pem, pem);
+            if (root.NotAfter.ToUniversalTime() <= DateTime.UtcNow)
+                throw CliException.Usage($"The certificate authority in {file} has expired.");
+            return new(root, root.GetECDsaPrivateKey() ?? throw new CryptographicException("Its key is not an ECDSA key."));
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            throw CliException.Usage($"{file} is not a certificate authority from 'coordination init'. {e.Message}", e);
+        }
+    }
+
+    /// <summary>Whether this authority signed the certificate, which may have expired.</summary>
+    public bool HasIssued(X509Certificate2 certificate)
+    {
+        using var chain = new X509Chain();
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.CustomTrustStore.Add(_root);
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        chain.ChainPolicy.DisableCertificateDownloads = true;
+        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
+        return chain.Build(certificate);
+    }
+
     /// <summary>Returns a certificate and its private key. If no hosts are given, it is valid only as a client certificate.</summary>
-    public string Issue(string subject, params IReadOnlyCollection<string> hosts)
+    public string Issue(string subject, params IReadOnlyCollection<string> hosts) => Issue(new X500DistinguishedName(subject), hosts);
+
+    public string Issue(X500DistinguishedName subject, IReadOnlyCollection<string> hosts)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);

@@ -1,0 +1,155 @@
+using System.CommandLine;
+using Coordination.Cli.Certificates;
+using Coordination.Cli.Ensembles;
+using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Applications;
+
+internal sealed class AppAddCommand : CliCommand
+{
+    private readonly Argument<string> _name = new("name") { Description = "The application's name." };
+    private readonly Option<string[]> _services = Repeatable("--service", "name", "A service that it registers, besides the one with its name.");
+    private readonly Option<int?> _count = ZnodeOptions.Number("--max-znodes", "A quota: the most znodes, including the root.", 1);
+    private readonly Option<long?> _bytes = QuotaSetCommand.SizeOption("--max-bytes", "A quota: the most data, such as 64MiB.");
+    private readonly Option<string[]> _identities = Repeatable("--identity", "subject|file", "Use this identity instead of issuing a certificate.");
+    private readonly Option<string> _root = new("--root") { Description = "Adopt this existing znode as the root.", HelpName = "path" };
+    private readonly Option<bool> _reset = ZnodeOptions.Flag("--reset-acls", "Replace the ACLs from DefaultAccess=Creator with the root's.");
+    private readonly Option<string[]> _guests = Repeatable("--share-with", "subject|file", "Another client that may use the root.");
+    private readonly Option<string[]> _keepAccess = SharedZnodes.KeepAccessOption();
+    private readonly Option<bool> _skipUnreachable = ServerFeature.SkipUnreachableOption();
+    private readonly FolderOptions _folder = new();
+
+    public AppAddCommand()
+        : base(
+            "add", "Give an application its own root, certificate and settings file.",
+            "coordination app add orders --context ensemble/context.json", "coordination app add billing --service invoices --max-bytes 64MiB",
+            "coordination app add shop --root /shop --identity shop.pem --reset-acls")
+    {
+        AddAll([_name, _services, _count, _bytes, _identities, _root, _reset, _guests, _keepAccess, _skipUnreachable, .. _folder.All]);
+        AddYesOption();
+    }
+
+    public override string Remarks => "Repeat the command to finish an interrupted run, or to add a service, an identity or a quota.";
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        string name = call.Get(_name);
+        HolderName.RequireValid(name);
+        EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
+        EnsembleStatus status = await ServerFeature.InheritedAcls.RequireAsync(call, _skipUnreachable, cancellationToken);
+        await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
+        bool isNew = admin.Roster.FindApplication(name) is null;
+        RegisteredApplication application = Compose(call, admin.Roster);
+        var znodes = new ApplicationZnodes(admin, application) { Guests = Identity.Parse(call, call.Get(_guests)) };
+        znodes.RequireSeparate();
+        var files = new ClientFiles(folder, folder.ApplicationFile(name));
+        await files.PrepareAsync(application);
+
+        // Changing an existing application must work while the authority is kept offline.
+        bool issues = call.Get(_identities) is not [_, ..] && (isNew || folder.HasAuthority);
+        string? issued = issues ? Roster.IssuedIdentityOf(application) : null;
+        using CertificateAuthority? authority = issued is null ? null : await folder.OpenClientAuthorityAsync(cancellationToken);
+
+        var quotas = new QuotaStore(admin.Client);
+        bool hasQuota = call.Get(_count) is not null || call.Get(_bytes) is not null;
+        if (hasQuota)
+            await quotas.FindForChangeAsync(application.Root, cancellationToken);
+
+        await WriteZnodesAsync(call, admin, application, znodes, cancellationToken);
+        if (hasQuota)
+        {
+            await quotas.SetAsync(application.Root, call.Get(_count), call.Get(_bytes), isSoft: false, cancellationToken);
+            await QuotaSetCommand.CheckAsync(call, admin.Client, application.Root, cancellationToken);
+        }
+
+        files.Write();
+        if (authority is not null)
+            await CertificateIssuer.EnsureAsync(admin, authority, issued!, files.Certificate, cancellationToken);
+        Report(call, application, files, isNew);
+        if (status.Servers.Any(static server => ServerReport.Setting(server, "sessionSecret") == false))
+            call.Output.Warning("One application can take over the sessions of another. Set coordination.ensembleSecretFile on every member.");
+        return ExitCodes.Success;
+    }
+
+    private static Option<string[]> Repeatable(string name, string helpName, string description) =>
+        new(name) { Description = $"{description} You can repeat it.", HelpName = helpName };
+
+    private static void Report(Invocation call, RegisteredApplication application, ClientFiles files, bool isNew)
+    {
+        (string name, ZnodePath root, IReadOnlyList<string> identities, IReadOnlyList<string> services) = application;
+        string? certificate = File.Exists(files.Certificate) ? files.Certificate : null;
+        call.Output.Result(
+            new
+            {
+                Name = name,
+                Root = root,
+                Identities = identities.Select(static identity => Identity.Describe(identity)),
+                Services = services,
+                Created = isNew,
+                files.Settings,
+                files.Context,
+                Certificate = certificate,
+            },
+            $"{(isNew ? "Added" : "Updated")} the application '{name}' with the root {root}, for {Identity.Describe(identities)}.",
+            $"Deploy the files in {files.Folder} beside the application. Keep its private key secret.",
+            $"To run a command in its root, pass --app {name}.");
+        if (!identities.Any(Identity.IsCertificate))
+            call.Output.Note("The settings contain no credentials. Give them to the application in Coordination:Credentials or Coordination:Sasl.");
+        else if (certificate is null)
+            call.Output.Note($"No certificate was issued. Deploy the application's certificate and private key as {name}.pem beside the settings.");
+    }
+
+    private RegisteredApplication Compose(Invocation call, Roster roster)
+    {
+        string name = call.Get(_name);
+        RegisteredApplication known = roster.FindApplication(name) ?? new(name, ApplicationRegistry.AppsPath / name, [], [name]);
+        ZnodePath root = call.Get(_root) is { } path ? call.ResolvePath(path) : known.Root;
+        if (roster.FindApplication(name) is not null && root != known.Root)
+            throw new CliException(ExitCodes.Conflict, $"The application '{name}' already has the root {known.Root}. To change it, remove it first.");
+
+        string[] services = [.. (call.Get(_services) ?? []).SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries))];
+        Array.ForEach(services, HolderName.RequireSimple);
+        string[] identities = [.. known.Identities.Union(Identity.Parse(call, call.Get(_identities)), StringComparer.Ordinal)];
+        return new(name, root, identities is [] ? [roster.NewIdentity(name)] : identities, [.. known.Services.Union(services, StringComparer.Ordinal)]);
+    }
+
+    private async Task WriteZnodesAsync(
+        Invocation call, Administration admin, RegisteredApplication application, ApplicationZnodes znodes, CancellationToken cancellationToken)
+    {
+        RegisteredApplication? known = admin.Roster.FindApplication(application.Name);
+        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
+        List<string> consequences = await shared.PlanAsync(cancellationToken);
+        bool resets = call.Get(_reset);
+        Adoption? adoption = known is null || resets ? await Adoption.PlanAsync(admin, application.Root, znodes.RootAcl, cancellationToken) : null;
+        if (known is null && adoption is null && application.Root != ApplicationRegistry.AppsPath / application.Name)
+            throw new CliException(ExitCodes.NotFound, $"{application.Root} does not exist. For a new root, leave out --root.");
+
+        bool adopts = known is null && adoption is not null;
+        if (adopts)
+            consequences.Add(adoption!.RootChange);
+        if (resets && adoption is { CanReset: true })
+            consequences.Add(adoption.ResetChange);
+        IEnumerable<string> added = application.Identities.Except(known?.Identities ?? [], StringComparer.Ordinal);
+        foreach (string identity in added.Intersect(admin.Roster.Retired, StringComparer.Ordinal))
+            consequences.Add($"{Identity.Describe(identity)} was removed earlier. Its old credentials work again, unless they are revoked.");
+        await call.ConfirmConsequencesAsync(consequences, $"Add the application '{application.Name}'?", cancellationToken);
+        if (!resets && adoption is { CanReset: true })
+            resets = await call.OfferAsync($"{adoption.ResetChange} Reset them?", cancellationToken);
+
+        // A running application must have access through its root before it loses the access through /.
+        if (adopts)
+            await adoption!.CloseRootAsync(cancellationToken);
+        await shared.ApplyAsync(cancellationToken);
+        await znodes.WriteAsync(cancellationToken);
+        if (resets && adoption is not null)
+            await adoption.ResetAsync(cancellationToken);
+
+        IReadOnlyList<string> purged = await ConfigurationWriter.PurgeExposedHistoryAsync(admin.Client, application.Root, cancellationToken);
+        foreach (string warning in purged.Concat(adoption?.Warnings(resets) ?? []))
+            call.Output.Warning(warning);
+        await SharedZnodes.WarnOfAccessAsync(call, admin, application, cancellationToken);
+    }
+}

@@ -1,0 +1,58 @@
+using System.CommandLine;
+using Coordination.Cli.Certificates;
+using Coordination.Cli.Znodes;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Applications;
+
+internal sealed class AppRemoveCommand : CliCommand
+{
+    private readonly Argument<string> _name = new("name") { Description = "The application's name." };
+    private readonly Option<bool> _deleteData = ZnodeOptions.Flag("--delete-data", "Also delete its root, with all znodes and the quota.");
+    private readonly Option<bool> _skipUnreachable = ServerFeature.SkipUnreachableOption();
+    private readonly FolderOptions _folder = new();
+
+    public AppRemoveCommand()
+        : base(
+            "remove", "End an application's access and revoke its certificates. Its data stays.",
+            "coordination app remove orders", "coordination app remove orders --delete-data --yes")
+    {
+        AddAll(_name, _deleteData, _skipUnreachable, _folder.Directory);
+        AddYesOption();
+    }
+
+    public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        (string name, bool deletesData) = (call.Get(_name), call.Get(_deleteData));
+        EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
+        await ServerFeature.InheritedAcls.RequireAsync(call, _skipUnreachable, cancellationToken);
+        await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
+        RegisteredApplication application = admin.Roster.FindApplication(name)
+            ?? throw new CliException(ExitCodes.NotFound, $"The application '{name}' does not exist. Run 'coordination app list' to see the names.");
+        List<KnownCertificate> certificates = (await CertificateLedger.ReadAsync(admin.Client, cancellationToken))
+            .FindAll(certificate => !certificate.IsRevoked && application.Identities.Contains(certificate.Identity, StringComparer.Ordinal));
+        if (certificates.Count > 0)
+            await ServerFeature.Revocation.RequireAsync(call, _skipUnreachable, cancellationToken);
+
+        List<WalkedZnode> znodes = await admin.Acls.ReadTreeAsync(application.Root, cancellationToken);
+        string data = $"{Formats.Count(znodes.Count, "znode")} at {application.Root}";
+        if (znodes.Find(static znode => znode.IsEphemeral) is { } used)
+        {
+            // Deleting a lock's znode would not notify its holder.
+            string running = $"The application is running: a session owns {used.Path}.";
+            if (deletesData)
+                throw new CliException(ExitCodes.Conflict, $"{running} Stop it before you delete its data. Nothing was changed.");
+            call.Output.Warning(running);
+        }
+
+        await call.ConfirmAsync($"End the access of '{name}', and {(deletesData ? "delete" : "keep")} {data}?", cancellationToken);
+        await CertificateLedger.RevokeAsync(admin, certificates, cancellationToken);
+        folder.Revocations.Save(certificates, call.Output);
+        await new ApplicationZnodes(admin, application).RemoveAsync(deletesData, cancellationToken);
+        call.Output.Result(
+            new { Name = name, application.Root, Revoked = certificates.Count, DataDeleted = deletesData },
+            $"Removed the application '{name}' and revoked {Formats.Count(certificates.Count, "certificate")}. {(deletesData ? "Deleted" : "Kept")} {data}.");
+        await SharedZnodes.WarnOfAccessAsync(call, admin, application, cancellationToken);
+        return ExitCodes.Success;
+    }
+}
