@@ -1,6 +1,5 @@
 using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Recipes;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Caching;

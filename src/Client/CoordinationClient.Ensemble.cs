@@ -64,14 +64,16 @@ public sealed partial class CoordinationClient
         }
     }
 
-    // If the configuration cannot be read, the client keeps its current server list.
-    internal void FollowEnsemble() => _ = ObserveConfig().Subscribe(
-        configuration =>
-        {
-            if (EnsembleServers.Of(configuration) is { } servers)
-                _loop.Follow(servers);
-        },
-        static _ => { });
+    // While the configuration cannot be read, the client keeps its current server list.
+    internal void FollowEnsemble() => _ = Observable
+        .Using(() => new BackgroundLoop(this, Time.Pauses, $"Watching {ConfigPath}", _log.EnsembleNotFollowed), loop => loop.Retry(ObserveConfig()))
+        .Subscribe(
+            configuration =>
+            {
+                if (EnsembleServers.Of(configuration) is { } servers)
+                    _loop.Follow(servers);
+            },
+            static _ => { });
 
     private WatchStream<ZnodeView> ConfigViews() =>
         new(observer => SubscribeWhenOpen(observer, static parts => parts.RootEngine, static (engine, to) => engine.Subscribe(ConfigPath, to)));

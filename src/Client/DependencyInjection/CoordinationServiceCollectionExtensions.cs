@@ -118,6 +118,8 @@ public static class CoordinationServiceCollectionExtensions
         options.PostConfigure<IServiceProvider>((o, s) => new EmbeddedServerRules(s, builder).Apply(o));
         options.PostConfigure<IServiceProvider>(static (o, s) => TlsFileLocator.SearchContentRoot(o.Tls, s));
         options.ValidateOnStart();
+        if (BuildTool.Current is not null)
+            services.Replace(ServiceDescriptor.Transient<IStartupValidator, BuildToolStartupValidator>());
         services.AddMetrics();
         services.AddSingleton<IValidateOptions<CoordinationOptions>>(s => new CoordinationOptionsValidator(builder.OptionsName, s, key));
         services.AddSingleton<IHostedService>(s => new ConnectionAtStart(s, builder.OptionsName, key));

@@ -63,6 +63,9 @@ internal static partial class Log
         15, LogLevel.Information, "Using the embedded server. The configured connection string, including any chroot, is ignored")]
     public static partial void ConnectionStringIgnored(this ILogger logger);
 
+    [LoggerMessage(40, LogLevel.Warning, "Cannot read the ensemble's members. Keeping the current server list and retrying")]
+    public static partial void EnsembleNotFollowed(this ILogger logger, Exception exception);
+
     [LoggerMessage(16, LogLevel.Error, "SASL authentication with {Server} failed, and the client is closed: {Reason}")]
     public static partial void SaslFailed(this ILogger logger, string server, string reason);
 

@@ -1,9 +1,8 @@
 using System.Reactive;
 using System.Reactive.Linq;
-using Coordination.Client;
 using Coordination.Protocol;
 
-namespace Coordination.Recipes;
+namespace Coordination.Client;
 
 /// <summary>
 /// Keeps background work alive. A failure of any type is logged, shown in the client's health check and retried. Only cancellation or a
