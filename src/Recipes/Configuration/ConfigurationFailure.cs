@@ -5,19 +5,23 @@ namespace Coordination.Recipes;
 /// <summary>Explains why the first load of a configuration source failed.</summary>
 internal static class ConfigurationFailure
 {
-    /// <summary>Returns one or more sentences that state why the load failed and how to fix it.</summary>
-    /// <param name="failure">The error, or null if the load timed out.</param>
-    public static string Cause(CoordinationConfigurationSource source, Exception? failure, bool hasConnected) => failure switch
+    /// <summary>Explains a load that timed out.</summary>
+    /// <param name="last">The error of the last attempt, or null.</param>
+    public static string Timeout(CoordinationConfigurationSource source, TimeSpan timeout, bool hasConnected, Exception? last)
     {
-        null when hasConnected && PoolStarvation.Describe(source.Time) is { } starvation =>
-            $"{TimeoutText.After(source.ConnectTimeout)} reading from '{source.ConnectionString}'. {starvation}",
-        null when hasConnected =>
-            $"{TimeoutText.After(source.ConnectTimeout)} reading from '{source.ConnectionString}'. The client connected, but the server "
-            + $"was too slow, the connection was lost or the znodes kept changing. Increase {nameof(source.ConnectTimeout)}.",
-        null =>
-            $"{TimeoutText.After(source.ConnectTimeout)} connecting to '{source.ConnectionString}'. "
-            + (PoolStarvation.Describe(source.Time) is { } backlog ? $"{backlog} " : "")
-            + "Check the connection string, the SASL and TLS settings, and that a server is running.",
+        string what = $"{TimeoutText.After(timeout)} {(hasConnected ? "reading from" : "connecting to")} '{source.ConnectionString}'.";
+        if (PoolStarvation.Describe(source.Time) is { } starvation)
+            what += $" {starvation}";
+        else if (hasConnected && last is not (null or TimeoutException))
+            what += $" The last attempt failed: {Cause(source, last)}";
+        else if (hasConnected)
+            what += " The server was too slow, the connection was lost or the znodes kept changing. Increase ConnectTimeout.";
+        return hasConnected ? what : $"{what} Check the connection string, the SASL and TLS settings, and that a server is running.";
+    }
+
+    /// <summary>Returns one or more sentences that state why the load failed and how to fix it.</summary>
+    public static string Cause(CoordinationConfigurationSource source, Exception failure) => failure switch
+    {
         ZnodeNotFoundException when source.Layout == ConfigurationLayout.SpringCloud =>
             $"None of these znodes exists: {string.Join(", ", ConfigurationRoots.Of(source))}. "
             + $"Create one, or check {nameof(source.Root)}, {nameof(source.ApplicationName)} and the chroot in the connection string.",

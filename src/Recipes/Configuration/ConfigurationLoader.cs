@@ -5,9 +5,25 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
+/// <summary>Receives the results of a <see cref="ConfigurationLoader"/>, never on the client's I/O thread.</summary>
+internal interface IConfigurationReceiver
+{
+    /// <summary>Whether a snapshot from the server has been accepted.</summary>
+    bool IsLoaded { get; }
+
+    /// <summary>Applies the changes since the previous call. If the result is rejected, all current values are kept.</summary>
+    void Apply(SubtreeChanges changes);
+
+    void Fail(Exception exception);
+}
+
 /// <summary>The background loop of a configuration source. It schedules reads and passes each result to the provider.</summary>
 internal sealed class ConfigurationLoader(
-    CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
+    CoordinationConfigurationSource source,
+    ConfigurationRegistration registration,
+    IReadOnlyList<ZnodePath> roots,
+    IConfigurationReceiver provider,
+    ConfigurationLog log) : IDisposable
 {
     /// <summary>
     /// The number of reload delays for which continuous writes can postpone a reload. If these delays add up to less than
@@ -15,7 +31,6 @@ internal sealed class ConfigurationLoader(
     /// </summary>
     private const int MaxDelays = 20;
     private static readonly TimeSpan MinDelayCap = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Channel<bool> _changed = SignalChannel.Create();
     private readonly Channel<bool> _requested = SignalChannel.Create();
@@ -32,12 +47,13 @@ internal sealed class ConfigurationLoader(
     public void Dispose() => _stop.Cancel();
 
     /// <summary>Reads every znode now. It blocks, because <c>IConfigurationProvider.Load</c> is synchronous.</summary>
-    /// <returns>Whether the provider received a result or an error within the connect timeout.</returns>
-    public bool Load()
+    /// <returns>Whether the provider received a result or an error in time.</returns>
+    public bool Load(TimeSpan limit)
     {
         if (_stop.IsCancellationRequested)
             return true;
 
+        using IDisposable blocked = BlockedPoolThread.Replace();
         var done = new ManualResetEventSlim();
         _requests.Enqueue(done);
         _requested.Writer.TryWrite(true);
@@ -45,11 +61,20 @@ internal sealed class ConfigurationLoader(
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
             _ = Task.Run(RunAsync, CancellationToken.None);
 
+        bool isAnswered = Wait(done, limit);
+
+        // Tell the loop that this caller no longer waits.
+        done.Set();
+        return isAnswered;
+    }
+
+    private bool Wait(ManualResetEventSlim done, TimeSpan limit)
+    {
         // A timer needs a thread pool thread, and a starting application may have blocked all of them. Wait without a timer.
         if (source.Time == TimeProvider.System)
-            return done.Wait(source.ConnectTimeout, CancellationToken.None);
+            return done.Wait(limit, CancellationToken.None);
 
-        using CancellationTokenSource timeout = new(source.ConnectTimeout, source.Time);
+        using CancellationTokenSource timeout = new(limit, source.Time);
         return WaitHandle.WaitAny([done.WaitHandle, timeout.Token.WaitHandle]) == 0;
     }
 
@@ -59,18 +84,21 @@ internal sealed class ConfigurationLoader(
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         CancellationToken stop = _stop.Token;
+        using BackgroundLoop loop =
+            new(registration.Client, source.Time, $"Loading configuration from {source.Root}", e => log.Failed(source.Root, e));
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                // Without ReloadOnChange, or after a permanent failure, the source is idle until the next explicit reload.
+                // Without ReloadOnChange, or once the client is closed, the source is idle until the next explicit reload.
                 if (_requests.IsEmpty)
                     await _requested.Reader.ReadAsync(stop);
                 else
-                    await ConnectAndWatchAsync(stop);
+                    await ConnectAndWatchAsync(loop, stop);
             }
             catch (Exception e)
             {
+                await Task.Yield();
                 if (e is not ObjectDisposedException && !stop.IsCancellationRequested)
                     provider.Fail(e);
                 TakeRequests();
@@ -79,16 +107,16 @@ internal sealed class ConfigurationLoader(
         }
     }
 
-    private async Task ConnectAndWatchAsync(CancellationToken stop)
+    private async Task ConnectAndWatchAsync(BackgroundLoop loop, CancellationToken stop)
     {
-        await using ICoordinationClient? own = source.HostClient is null ? (source.ClientFactory ?? ConfigurationClient.Create)(source) : null;
-        ICoordinationClient client = _client = own ?? source.HostClient!;
+        await using ICoordinationClient? own = registration.Client is null ? (source.ClientFactory ?? ConfigurationClient.Create)(source) : null;
+        ICoordinationClient client = _client = own ?? registration.Client!;
         try
         {
             // Even without ReloadOnChange, watch until the first load succeeds. A later change can create a missing root or fix rejected
             // values.
             bool isLoaded;
-            while (!(isLoaded = await TryLoadAsync(client, stop)) || source.ReloadOnChange || !provider.IsLoaded)
+            while (!(isLoaded = await TryLoadAsync(client, loop, stop)) || source.ReloadOnChange || !provider.IsLoaded)
             {
                 if (isLoaded)
                     await WaitForChangeAsync(_reader!, stop);
@@ -102,7 +130,7 @@ internal sealed class ConfigurationLoader(
     }
 
     /// <returns>False if the read must be repeated.</returns>
-    private async Task<bool> TryLoadAsync(ICoordinationClient client, CancellationToken stop)
+    private async Task<bool> TryLoadAsync(ICoordinationClient client, BackgroundLoop loop, CancellationToken stop)
     {
         try
         {
@@ -113,24 +141,31 @@ internal sealed class ConfigurationLoader(
                 if (reader.IsBroken)
                     CloseReader();
                 else
-                    provider.Log.Unsettled(source.Root, reader.MaxPasses);
+                    log.Unsettled(source.Root, reader.MaxPasses);
                 await DelayAsync(reader.IsBroken ? TimeSpan.Zero : source.ReloadDelay, stop);
                 return false;
             }
 
             // A response can resume this method on the client's I/O thread, where change listeners must not run.
             await Task.Yield();
+            stop.ThrowIfCancellationRequested();
+            loop.Succeeded();
             provider.Apply(changes);
             CompleteRequests();
             return true;
         }
-        catch (Exception e) when (e is (CoordinationException and not AuthenticationFailedException) or InvalidDataException)
+        catch (Exception e) when (!BackgroundLoop.IsClientClosed(e) && !stop.IsCancellationRequested)
         {
+            await Task.Yield();
             CloseReader();
+            loop.Failed(e);
             provider.Fail(e);
-            if (e is not ConnectionUnavailableException)
+
+            // After a transient failure, a blocked caller keeps waiting until its own timeout.
+            if (!RetryRules.IsTransient(e))
                 CompleteRequests();
-            await DelayAsync(RetryDelay, stop);
+            bool isUrgent = _served.Exists(static request => !request.IsSet);
+            await DelayAsync(isUrgent ? RetryRules.RetryDelay : BackgroundLoop.RetryDelay, stop);
             return false;
         }
     }
@@ -138,7 +173,7 @@ internal sealed class ConfigurationLoader(
     private async Task<ISubtreeReader> OpenReaderAsync(ICoordinationClient client, CancellationToken stop) =>
         await client.TryTrackChangesAsync(roots, Wake, stop) is { } tracker
             ? new IncrementalSubtreeReader(client, roots, tracker, _copy)
-            : new RescanningSubtreeReader(client, roots, source.Time, Wake, provider.Fail);
+            : new RescanningSubtreeReader(client, roots, Wake);
 
     private void CloseReader()
     {

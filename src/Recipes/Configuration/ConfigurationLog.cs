@@ -16,6 +16,7 @@ internal sealed partial class ConfigurationLog
 
     /// <summary>The problems that have been logged since the last successful load. Retries do not log them again.</summary>
     private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
+    private ConfigurationWarning[] _warnings = [];
     private ILogger? _logger;
 
     /// <summary>Writes the buffered entries to the logger, and sends all later entries directly to it.</summary>
@@ -48,6 +49,13 @@ internal sealed partial class ConfigurationLog
     }
 
     public void Ignored(string root, string problem) => Write(l => LogIgnored(l, root, problem));
+
+    /// <summary>Logs the warnings that the previous call did not have.</summary>
+    public void Warn(string root, ConfigurationWarning[] warnings)
+    {
+        foreach (ConfigurationWarning warning in warnings.Except(Interlocked.Exchange(ref _warnings, warnings)))
+            Write(l => LogWarning(l, root, InstanceReport.Clean(warning.Message)));
+    }
 
     public void Started(string root, string how, string reason) => Write(l => LogStarted(l, root, how, reason));
 
@@ -111,6 +119,9 @@ internal sealed partial class ConfigurationLog
 
     [LoggerMessage(3207, LogLevel.Warning, "Part of the configuration under {Root} is not used as written. {Problem}")]
     private static partial void LogIgnored(ILogger logger, string root, string problem);
+
+    [LoggerMessage(3210, LogLevel.Warning, "Configuration under {Root} may not have its intended effect. {Warning}")]
+    private static partial void LogWarning(ILogger logger, string root, string warning);
 
     [LoggerMessage(3204, LogLevel.Warning, "Cannot read or write the fallback file {File}. Check its path, permissions and content.")]
     private static partial void LogFallbackFailed(ILogger logger, string file, Exception exception);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 
@@ -87,7 +86,8 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// </summary>
     /// <remarks>
     /// Only the owner can read a new file, and an existing file keeps its mode. Several processes can share the file. An empty
-    /// configuration never overwrites it; to discard the stored values, delete the file.
+    /// configuration never overwrites it; to discard the stored values, delete the file. The file is not used with an embedded server whose
+    /// data is temporary.
     /// </remarks>
     public string? FallbackFile { get; set; }
 
@@ -97,6 +97,23 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// </summary>
     /// <remarks>The report is one ephemeral znode under <c>/:config-status</c>. Read it with <see cref="ConfigurationRollout"/>.</remarks>
     public bool ReportStatus { get; set; } = true;
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether a stored list replaces the list of an earlier source, such as <c>appsettings.json</c>.
+    /// The default is <see langword="false"/>: .NET merges the lists by index, so the end of a longer local list stays in effect.
+    /// </summary>
+    /// <remarks>A stored empty value clears the list. The source must be added to a <see cref="ConfigurationManager"/>.</remarks>
+    public bool ReplaceLists { get; set; }
+
+    /// <summary>
+    /// Gets or sets a value that indicates whether <c>AddConfiguration</c> loads the values before it returns, so that you can read them
+    /// before the host is built. The default is <see langword="false"/>.
+    /// </summary>
+    /// <remarks>
+    /// This load uses the client settings that are registered so far. A test host adds its embedded server later, so turn this option off
+    /// in tests. If the load fails and the source can neither use a fallback file nor start empty, <c>Build()</c> throws.
+    /// </remarks>
+    public bool LoadImmediately { get; set; }
 
     /// <summary>Gets the credentials that the source's client authenticates with.</summary>
     public IList<CoordinationCredential> Credentials { get; } = [];
@@ -110,23 +127,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>Creates the client. Only tests set this property.</summary>
     internal Func<CoordinationConfigurationSource, ICoordinationClient>? ClientFactory { get; set; }
 
-    /// <summary>Whether the source uses the host's client. It cannot load until <see cref="HostClient"/> is set.</summary>
-    internal bool UsesHostClient { get; init; }
-
-    /// <summary>The service key of the host's client.</summary>
-    internal object? HostClientKey { get; init; }
-
-    /// <summary>The host's client, once the host is built. The source does not dispose it.</summary>
-    internal ICoordinationClient? HostClient { get; set; }
-
-    /// <summary>The host that uses the source, once it is built.</summary>
-    internal HostConfiguration? Host { get; set; }
-
-    /// <summary>
-    /// The undisposed providers built from this source. They are tracked here because <c>IConfigurationRoot.Providers</c> omits a provider
-    /// that is wrapped in another.
-    /// </summary>
-    internal ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
+    internal ConfigurationRegistration Registration { get; init; } = new();
 
     /// <summary>
     /// The clock for timeouts and delays. The host's clock is not used, because a test's frozen clock would stop every reload.
@@ -136,13 +137,21 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
+        CheckDurations();
+        if (ReplaceLists && builder is not IConfiguration)
+            throw new InvalidOperationException("ReplaceLists must read the other sources. Use builder.Configuration or a ConfigurationManager.");
+
+        var provider = new CoordinationConfigurationProvider(this, Registration) { Lists = ReplaceLists ? new((IConfiguration)builder) : null };
+        Registration.Providers[provider] = true;
+        return provider;
+    }
+
+    internal void CheckDurations()
+    {
         if (ReloadDelay < TimeSpan.Zero || ConnectTimeout <= TimeSpan.Zero)
             throw new InvalidOperationException("ReloadDelay must not be negative, and ConnectTimeout must be positive.");
         if (ReloadDelay.Days > 0 || ConnectTimeout.Days > 0)
             throw new InvalidOperationException("ReloadDelay and ConnectTimeout must be shorter than a day. Write 5 seconds as \"00:00:05\".");
-        var provider = new CoordinationConfigurationProvider(this);
-        Providers[provider] = true;
-        return provider;
     }
 
     /// <summary>Why <see cref="Validate"/> rejects the values, or null if it accepts them.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reactive.Linq;
+using System.Runtime.ExceptionServices;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -13,12 +14,12 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
     private readonly ConcurrentQueue<ZnodePath> _notified = new();
     private readonly HashSet<ZnodePath> _pending = [];
     private readonly IDisposable _subscription;
+    private volatile Exception? _watchError;
 
-    public RescanningSubtreeReader(
-        ICoordinationClient client, IReadOnlyList<ZnodePath> roots, TimeProvider time, Action onChange, Action<Exception> onError)
+    public RescanningSubtreeReader(ICoordinationClient client, IReadOnlyList<ZnodePath> roots, Action onChange)
     {
         (_client, _roots) = (client, roots);
-        _subscription = roots.Select(root => client.ObserveTree(root).RetryRefused(onError, time)).Merge()
+        _subscription = roots.Select(root => client.ObserveTree(root)).Merge()
             .Where(static change => change.Kind != TreeChangeKind.Suspended && RolloutPaths.AffectedBy(change.Path) is not null)
             .Subscribe(
                 change =>
@@ -26,10 +27,14 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
                     _notified.Enqueue(change.Path);
                     onChange();
                 },
-                onError);
+                error =>
+                {
+                    _watchError = error;
+                    onChange();
+                });
     }
 
-    public bool IsBroken => false;
+    public bool IsBroken => _watchError is not null;
 
     public bool HasPending => _pending.Count > 0;
 
@@ -47,6 +52,9 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
 
     public async Task<SubtreeChanges?> TryReadAsync(bool everything, CancellationToken cancellationToken)
     {
+        if (_watchError is { } error)
+            ExceptionDispatchInfo.Throw(error);
+
         CollectChanges();
         _pending.Clear();
         for (int pass = 0; pass < MaxPasses; pass++)

@@ -23,8 +23,9 @@ public static class CoordinationConfigurationBuilderExtensions
 
     /// <summary>Adds a znode subtree to the application's configuration. The source uses this client's settings and session.</summary>
     /// <remarks>
-    /// The values are loaded when the host is built, so they are not available before <c>Build()</c>. If the root does not exist yet, the
-    /// application starts without values and logs a warning. <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 15 ms.
+    /// The values are loaded when the host is built, unless you set <see cref="CoordinationConfigurationSource.LoadImmediately"/>.
+    /// If the root does not exist yet, the application starts without values and logs a warning.
+    /// <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 15 ms.
     /// </remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="path">The path of the subtree to read.</param>
@@ -51,8 +52,7 @@ public static class CoordinationConfigurationBuilderExtensions
         {
             Root = path,
             ReloadDelay = TimeSpan.FromMilliseconds(15),
-            UsesHostClient = true,
-            HostClientKey = builder.ServiceKey,
+            Registration = new() { UsesHostClient = true, ClientKey = builder.ServiceKey },
         };
         configure?.Invoke(source);
         if (source is not { ConnectionString.Length: 0, Credentials.Count: 0, Tls.Enabled: false, Sasl.Mechanism: SaslMechanism.None })
@@ -62,9 +62,8 @@ public static class CoordinationConfigurationBuilderExtensions
                 + "for example in the Coordination section, and not on the source.");
         }
 
-        configuration.Add(source);
-        builder.Services.AddSingleton(new HostConfiguration.Registration(source));
-        HostConfiguration.AddTo(builder.Services);
+        HostConfiguration.AddSource(builder.Services, configuration, source);
+        ConfigurationWriterServices.Add(builder, source);
         return builder;
     }
 

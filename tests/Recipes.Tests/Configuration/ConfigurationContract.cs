@@ -262,8 +262,8 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         ICoordinationClient own = await fixture.ConnectAsync();
         var time = new ObservedTimeProvider();
         IConfigurationRoot root = await BuildAsync(s =>
-            (s.Layout, s.ApplicationName, s.HostClient, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
-        await Task.Run(() => ((CoordinationConfigurationProvider)root.Providers.Single()).StartReporting("orders", static () => null));
+            (s.Layout, s.ApplicationName, s.Registration.Client, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
+        await Task.Run(() => ((CoordinationConfigurationProvider)root.Providers.Single()).StartReporting("orders"));
 
         await ConfirmAsync(() => WriteAsync("application/x", "2"));
         await ConfirmAsync(() => WriteAsync("application/x", "2"));

@@ -247,8 +247,7 @@ public sealed class RolloutTests : HostFixture
         {
             builder.Add(new CoordinationConfigurationSource
             {
-                UsesHostClient = true,
-                HostClient = Writer,
+                Registration = new() { UsesHostClient = true, Client = Writer },
                 Time = time,
                 ReloadDelay = TimeSpan.Zero,
                 ConnectTimeout = Hang.Limit,
@@ -257,7 +256,7 @@ public sealed class RolloutTests : HostFixture
 
         using var configuration = (ConfigurationRoot)await Task.Run(builder.Build);
         CoordinationConfigurationProvider[] providers = [.. HostConfiguration.FindIn(configuration)];
-        await Task.Run(() => Array.ForEach(providers, static provider => provider.StartReporting("shop", static () => null)));
+        await Task.Run(() => Array.ForEach(providers, static provider => provider.StartReporting("shop")));
 
         await WriteAsync("/config/a", "1");
         await Writer.DeleteAsync("/config/a");

@@ -1,0 +1,50 @@
+using System.Collections.Concurrent;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>The live objects of one source. They outlast its providers, which are rebuilt whenever a source is inserted or removed.</summary>
+internal sealed class ConfigurationRegistration
+{
+    private static readonly TimeSpan BriefTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Whether the source uses the host's client. It cannot load until that client exists.</summary>
+    public bool UsesHostClient { get; init; }
+
+    /// <summary>The service key of the host's client.</summary>
+    public object? ClientKey { get; init; }
+
+    /// <summary>The host's client, once the host is built. The source does not dispose it.</summary>
+    public ICoordinationClient? Client { get; set; }
+
+    /// <summary>The host that uses the source, once it is built.</summary>
+    public HostConfiguration? Host { get; set; }
+
+    /// <summary>Whether the server starts empty and discards its data, as the embedded server of a test does.</summary>
+    public bool HasTemporaryServer { get; set; }
+
+    public BuildTool? Tool { get; } = BuildTool.Current;
+
+    /// <summary>Why a build tool does not ask a server, or null.</summary>
+    public Exception? Offline { get; set; }
+
+    /// <summary>Receives messages that the user must see when the application's log is not shown.</summary>
+    public Action<string> Print { get; set; } = static line => Console.Error.WriteLine(line);
+
+    /// <summary>The result of <see cref="CoordinationConfigurationSource.LoadImmediately"/>.</summary>
+    public ImmediateLoad? Immediate { get; set; }
+
+    public EarlyReads? EarlyReads { get; set; }
+
+    /// <summary>The undisposed providers. <c>IConfigurationRoot.Providers</c> omits a provider that is wrapped in another.</summary>
+    public ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
+
+    /// <summary>Returns how long the first load can block.</summary>
+    public TimeSpan FirstTimeout(TimeSpan configured)
+    {
+        if (Tool is not null)
+            return configured < BriefTimeout ? configured : BriefTimeout;
+        return HasTemporaryServer && configured < TestTimeout ? TestTimeout : configured;
+    }
+}

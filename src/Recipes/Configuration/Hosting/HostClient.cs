@@ -1,0 +1,42 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes;
+
+/// <summary>Gives a source the application's client.</summary>
+internal static class HostClient
+{
+    public static void Connect(IServiceProvider services, CoordinationConfigurationSource source, ConfigurationRegistration registration)
+    {
+        object? key = registration.ClientKey;
+        try
+        {
+            source.ConnectionString = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString()).ConnectionString;
+            registration.Client = services.GetRequiredKeyedService<ICoordinationClient>(key);
+        }
+        catch (Exception e) when (registration.Tool is not null)
+        {
+            // A build machine often lacks the certificates and secrets that the settings name.
+            registration.Offline = e;
+            return;
+        }
+
+        if (source.ConnectionString.Length > 0)
+            return;
+
+        ICoordinationEndpoint? server = services.GetKeyedService<ICoordinationEndpoint>(key) ?? services.GetService<ICoordinationEndpoint>();
+        if (registration.Tool is not null)
+        {
+            registration.Offline = new InvalidOperationException(server is null
+                ? "No server is configured. Set ConnectionStrings:Coordination to use one."
+                : "A build tool does not open the data of an embedded server.");
+            return;
+        }
+
+        source.ConnectionString = "the embedded server";
+        registration.HasTemporaryServer = server is { IsTemporary: true };
+        server?.EnsureStarted();
+    }
+}

@@ -1,0 +1,50 @@
+using System.Diagnostics.CodeAnalysis;
+using Coordination.Protocol;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Coordination.Recipes;
+
+/// <summary>The values that a source supplies until the host is built and loads them with its own client.</summary>
+/// <param name="Error">Why the host must not start. It is thrown by <c>Build()</c>, because a test host may yet replace the server.</param>
+internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Error)
+{
+    /// <summary>Reads the values with a temporary client, which has the settings that are registered so far. Nothing is written.</summary>
+    /// <returns>Null if the server is a part of the host, and therefore not running yet.</returns>
+    [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Adding a source is synchronous.")]
+    public static ImmediateLoad? Run(IServiceCollection registered, IConfiguration configuration, CoordinationConfigurationSource source)
+    {
+        if (registered.Any(static service => service.ServiceType == typeof(ICoordinationEndpoint)))
+            return null;
+
+        IServiceCollection services = new ServiceCollection();
+        foreach (ServiceDescriptor service in registered)
+            services.Add(service);
+
+        // A container does not dispose instances. It would dispose the application's configuration and log providers.
+        services.AddSingleton(configuration).AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
+        using IDisposable blocked = BlockedPoolThread.Replace();
+        ServiceProvider container = services.BuildServiceProvider();
+        ConfigurationRegistration final = source.Registration;
+        try
+        {
+            ConfigurationRegistration temporary = new() { UsesHostClient = true, ClientKey = final.ClientKey, Print = final.Print };
+            HostClient.Connect(container, source, temporary);
+            using var provider = new CoordinationConfigurationProvider(source, temporary);
+            provider.Load();
+            return new(provider.Values, Error: null);
+        }
+        catch (Exception e)
+        {
+            // The application can fail for lack of a value before it reaches Build().
+            final.Print($"Warning: The stored configuration under {source.Root} is not available before Build(). {e.Message}");
+            return new(ConfigurationValues.Empty, e);
+        }
+        finally
+        {
+            Task.WaitAny(Task.Run(() => container.DisposeAsync().AsTask()));
+        }
+    }
+}
