@@ -313,13 +313,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
     {
         lock (_gate)
         {
-            ConfigurationWarning[] warnings = FindWarnings();
+            FindWarnings();
 
             // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
             if (_root.IsRoot && !_keys.HasRoot)
                 return null;
-            InstanceReport? report = _progress.ToReport(application, Registration.Host?.Verdict?.RejectionOf(this));
-            return report is null ? null : report with { Warnings = warnings };
+            return _progress.ToReport(application, Registration.Host?.Verdict?.RejectionOf(this));
         }
     }
 

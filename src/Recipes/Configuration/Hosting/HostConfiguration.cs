@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
@@ -49,8 +48,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         source.Registration.EarlyReads = new(configuration);
         services.AddSingleton(new AddedSource(source));
         AddTo(services);
-        if (source.Registration.Tool is not null)
-            services.Replace(ServiceDescriptor.Singleton<IStartupValidator>(new SkippedValidation()));
     }
 
     public static void AddTo(IServiceCollection services)
@@ -189,12 +186,4 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     }
 
     private sealed record AddedSource(CoordinationConfigurationSource Source);
-
-    /// <summary>Replaces <c>ValidateOnStart</c> under a build tool, where options can lack their stored values.</summary>
-    private sealed class SkippedValidation : IStartupValidator
-    {
-        public void Validate()
-        {
-        }
-    }
 }

@@ -1,0 +1,141 @@
+using System.ComponentModel.DataAnnotations;
+using Coordination.Client;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Memory;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class SourceOptionTests : HostFixture
+{
+    private readonly List<string> _printed = [];
+
+    [Theory]
+    [InlineData("L:0=DE L:1=FR L:2=IT", """{"L":["DE","FR"]}""", "L:0=DE L:1=FR")]
+    [InlineData("L:0=DE L:1=FR", """{"l":[]}""", "")]
+    [InlineData("L:0=DE L:1=FR", """{"L":null}""", "")]
+    [InlineData("L:0=DE L:1=FR", """{"L":{"1":"NL"}}""", "L:1=NL")]
+    [InlineData("L:0=DE", """{"M":["NL"]}""", "L:0=DE")]
+    [InlineData("L:404=a L:500=b", """{"L":{"404":"c"}}""", "L:404=c L:500=b")]
+    [InlineData("L:A=1 L:B:0=2 L:B:1=3", """{"L":{"B":[4]}}""", "L:A=1 L:B:0=4")]
+    [InlineData("L:0:Host=a L:0:Password=p L:0:Tags:0=t L:1:Host=b", """{"L":[{"Host":"c"}]}""", "L:0:Host=c")]
+    public async Task Stored_list_replaces_the_local_list(string local, string stored, string expected)
+    {
+        await WriteAsync("/config", stored);
+        Dictionary<string, string?> keys = local.Split(' ').Select(static pair => pair.Split('='))
+            .ToDictionary(static pair => pair[0], static string? (pair) => pair[1], StringComparer.Ordinal);
+        HostApplicationBuilder builder = Builder(static source => (source.ReplaceLists, source.Layout) = (true, ConfigurationLayout.JsonDocument));
+        builder.Configuration.Sources.Insert(0, new MemoryConfigurationSource { InitialData = keys });
+
+        using IHost host = builder.Build();
+
+        Assert.Equal(expected, Show(builder.Configuration.GetSection("L").AsEnumerable().Select(static pair => pair.Key)));
+        Assert.Equal(expected, Show(keys.Keys));
+        Assert.Equal(keys.ContainsKey("L:0:Password"), Log.Text().Contains("is null instead of its default", StringComparison.Ordinal));
+
+        string Show(IEnumerable<string> names) => string.Join(' ', names.Where(key => !string.IsNullOrEmpty(builder.Configuration[key]))
+            .Select(key => $"{key}={builder.Configuration[key]}").Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void ReplaceLists_is_refused_where_it_cannot_read_the_other_sources() => Assert.Throws<InvalidOperationException>(
+        () => new CoordinationConfigurationSource { ReplaceLists = true }.Build(new ConfigurationBuilder()));
+
+    [Fact]
+    public async Task LoadImmediately_supplies_values_before_Build_and_warns_when_one_that_was_read_changes()
+    {
+        await WriteAsync("/config/Db", "1");
+        HostApplicationBuilder builder = Builder(source => (source.LoadImmediately, source.FallbackFile) = (true, Fallback));
+        builder.Configuration.Sources.Insert(0, new MemoryConfigurationSource());
+        Assert.Equal(("1", false), (builder.Configuration["Db"], File.Exists(Fallback)));
+
+        using IHost host = builder.Build();
+
+        Assert.Equal("1", Saved()["Db"]);
+        Assert.Empty(Log.Problems());
+        await WriteAsync("/config/Db", "2");
+        await UntilAsync(() => Log.Text().Contains("when the application restarts", StringComparison.Ordinal), "the change causes a warning");
+        Assert.Equal("2", builder.Configuration["Db"]);
+    }
+
+    [Fact]
+    public async Task LoadImmediately_uses_the_fallback_file_in_an_outage()
+    {
+        await File.WriteAllTextAsync(Fallback, """{"Db":"1"}""");
+        await Server.StopAsync();
+        HostApplicationBuilder builder = Builder(source =>
+            (source.LoadImmediately, source.FallbackFile, source.ConnectTimeout) = (true, Fallback, TimeSpan.FromMilliseconds(50)));
+        Assert.Equal("1", builder.Configuration["Db"]);
+
+        using IHost host = builder.Build();
+
+        Assert.Equal("1", builder.Configuration["Db"]);
+    }
+
+    [Fact]
+    public async Task Failed_immediate_load_fails_Build_even_if_the_values_can_be_loaded_by_then()
+    {
+        await WriteAsync("/config", "{");
+        HostApplicationBuilder builder = Builder(static source => (source.LoadImmediately, source.Layout) = (true, ConfigurationLayout.JsonDocument));
+        await WriteAsync("/config", "{}");
+
+        Assert.Contains("not valid JSON", Assert.Throws<InvalidOperationException>(builder.Build).Message, StringComparison.Ordinal);
+        Assert.Single(_printed);
+    }
+
+    [Theory]
+    [InlineData("{")]
+    [InlineData("""{"Db":"1"}""")]
+    public async Task Embedded_server_that_is_added_later_discards_the_result_of_an_immediate_load(string stored)
+    {
+        await WriteAsync("/config", stored);
+        HostApplicationBuilder builder = Builder(static source => (source.LoadImmediately, source.Layout) = (true, ConfigurationLayout.JsonDocument));
+        builder.Configuration["ConnectionStrings:Coordination"] = Server.ConnectionString;
+        builder.Services.AddEmbeddedCoordinationServer();
+
+        using IHost host = builder.Build();
+
+        Assert.Null(builder.Configuration["Db"]);
+    }
+
+    [Theory]
+    [InlineData("No server is configured")]
+    [InlineData("does not exist")]
+    [InlineData("Timed out")]
+    [InlineData("absent.pem")]
+    public async Task Dotnet_ef_builds_the_host_and_says_why_it_has_no_stored_values(string cause)
+    {
+        BuildTool.Simulated.Value = BuildTool.EntityFramework;
+        if (cause == "Timed out")
+            await Server.StopAsync();
+        HostApplicationBuilder builder = Builder(source =>
+        {
+            if (cause == "Timed out")
+                source.ConnectTimeout = TimeSpan.FromMilliseconds(50);
+            else
+                source.Time = new ObservedTimeProvider();
+        });
+        builder.Services.AddCoordination(options =>
+        {
+            if (cause == "No server is configured")
+                options.ConnectionString = "";
+            if (cause == "absent.pem")
+                options.Tls = new() { Enabled = true, CertificateFile = cause };
+        }).AddLiveOptions<Database>("Db");
+
+        using IHost host = builder.Build();
+
+        Assert.Matches($"did not get the stored configuration under /config, and uses only the local settings.*{cause}", Assert.Single(_printed));
+    }
+
+    private HostApplicationBuilder Builder(Action<CoordinationConfigurationSource> configure) =>
+        NewBuilder(Server.ConnectionString, "/config", configure: configure + (source => source.Registration.Print = _printed.Add));
+
+    public sealed class Database
+    {
+        [Required]
+        public string? Address { get; set; }
+    }
+}
