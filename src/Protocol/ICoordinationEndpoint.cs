@@ -13,6 +13,9 @@ public interface ICoordinationEndpoint
     /// <exception cref="InvalidOperationException">The server is not <see cref="Ready"/> yet.</exception>
     string ConnectionString { get; }
 
+    /// <summary>Gets a value indicating whether the server discards its data when it is disposed, as a test's server does.</summary>
+    bool IsTemporary => false;
+
     /// <summary>
     /// Starts the server now if it is waiting for the host to start. A client calls this method on first use, which can be before the host
     /// starts. <see cref="Ready"/> reports the result. Other implementations can ignore the call.

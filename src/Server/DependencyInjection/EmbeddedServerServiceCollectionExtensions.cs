@@ -14,10 +14,10 @@ public static class EmbeddedServerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(server);
-        return services.AddSingleton<ICoordinationEndpoint>(new RunningServer(server.ConnectionString, server.Authenticates));
+        return services.AddSingleton<ICoordinationEndpoint>(new RunningServer(server.ConnectionString, server.Authenticates, server.IsTemporary));
     }
 
-    private sealed record RunningServer(string ConnectionString, bool Authenticates) : IEmbeddedEndpoint
+    private sealed record RunningServer(string ConnectionString, bool Authenticates, bool IsTemporary) : IEmbeddedEndpoint
     {
         public Task Ready => Task.CompletedTask;
     }

@@ -46,6 +46,8 @@ public sealed class EmbeddedServer : IAsyncDisposable
     /// <summary>The server's data directory.</summary>
     public string DataDirectory { get; }
 
+    internal bool IsTemporary => _ownsDirectory;
+
     /// <summary>
     /// A task that completes with the cause when the server fails. A failed server acknowledges no more requests and closes its
     /// connections. The task also completes after <see cref="KillAsync"/>, but not after a graceful stop.

@@ -30,6 +30,9 @@ internal sealed class HostedEmbeddedServer(
     public bool Authenticates => !_isIsolated && _authenticates.Value;
 
     /// <inheritdoc/>
+    public bool IsTemporary => _isIsolated || options.Value.DataDirectory is null;
+
+    /// <inheritdoc/>
     public Task Ready => _ready.Task;
 
     /// <inheritdoc/>

@@ -36,7 +36,7 @@ internal static class HostClient
         }
 
         source.ConnectionString = "the embedded server";
-        registration.HasTemporaryServer = server is not null;
+        registration.HasTemporaryServer = server is { IsTemporary: true };
         server?.EnsureStarted();
     }
 }

@@ -104,7 +104,7 @@ public sealed class SourceOptionTests : HostFixture
     [InlineData("No server is configured")]
     [InlineData("does not exist")]
     [InlineData("Timed out")]
-    [InlineData("absent.pem")]
+    [InlineData("SessionTimeout")]
     public async Task Dotnet_ef_builds_the_host_and_says_why_it_has_no_stored_values(string cause)
     {
         BuildTool.Simulated.Value = BuildTool.EntityFramework;
@@ -114,15 +114,15 @@ public sealed class SourceOptionTests : HostFixture
         {
             if (cause == "Timed out")
                 source.ConnectTimeout = TimeSpan.FromMilliseconds(50);
-            else
+            else if (cause == "does not exist")
                 source.Time = new ObservedTimeProvider();
         });
         builder.Services.AddCoordination(options =>
         {
             if (cause == "No server is configured")
                 options.ConnectionString = "";
-            if (cause == "absent.pem")
-                options.Tls = new() { Enabled = true, CertificateFile = cause };
+            if (cause == "SessionTimeout")
+                options.SessionTimeout = TimeSpan.Zero;
         }).AddLiveOptions<Database>("Db");
 
         using IHost host = builder.Build();
