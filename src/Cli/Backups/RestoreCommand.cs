@@ -58,6 +58,7 @@ internal sealed class RestoreCommand : CliCommand
         Add(_source);
         foreach (Option option in (Option[])[_logDirectory, _to, _overwrite, _subtree, .. SubtreeOptions, .. TargetOptions, .. FullOptions])
             Add(option);
+        AddYesOption();
     }
 
     public override string Remarks =>

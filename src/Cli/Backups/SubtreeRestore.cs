@@ -34,6 +34,8 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             ZnodePath[] creates = [.. plan.Writes.Where(static write => write.Kind == WriteKind.Create).Select(static write => write.Path)];
             await plan.Counters.CompareAsync(client, creates, cancellationToken);
             plan.Counters.Confirm(call, SkipsCounters);
+            if (attempt == 1)
+                await ConfirmReadersAsync(plan, from, into, cancellationToken);
             created.AddRange(creates);
             overwritten.UnionWith(plan.Overwritten);
             try
@@ -91,6 +93,45 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             throw new CliException(ExitCodes.NotFound, $"{into.Parent} does not exist. Create it first. Nothing was changed.");
         await plan.AddAsync(top, into, progress, cancellationToken);
         return plan;
+    }
+
+    private async Task ConfirmReadersAsync(SubtreePlan plan, ZnodePath source, ZnodePath target, CancellationToken cancellationToken)
+    {
+        var exposure = new CopyExposure(call, await call.Connection.GetSettingsAsync(cancellationToken));
+        List<(ZnodePath Path, GoverningAcl Source)> values = [];
+        foreach (BatchedWrite write in plan.Writes)
+        {
+            if (write.Kind == WriteKind.Create)
+                exposure.Plan(write.Path, write.Options?.Acl);
+            if (write.Data.IsEmpty || !write.Path.IsAtOrBelow(target))
+                continue;
+
+            ZnodePath original = write.Path == target ? source : source.Child(write.Path.Value[(target.IsRoot ? 0 : target.Value.Length)..]);
+            if (InheritedBy(exposure.OnServer(original)) is { IsPublic: false } inherited)
+                values.Add((write.Path, inherited));
+        }
+
+        foreach ((ZnodePath path, Acl[] acl) in plan.Acls)
+            exposure.Plan(path, acl);
+
+        // A backup does not record whether its servers enforced inherited ACLs, so assume that they match the running ones.
+        if (values.Count > 0 && await exposure.IsEnforcedAsync(cancellationToken))
+            await exposure.ConfirmAsync(values, isDryRun, cancellationToken);
+    }
+
+    /// <returns>The ACL that a backed-up znode inherited, or null if it had its own or none.</returns>
+    private GoverningAcl? InheritedBy(ZnodePath serverPath)
+    {
+        ZnodePath owner = serverPath;
+        for (PastZnode? next = past.State.Tree.Find(serverPath.Value); next is { } znode; next = znode.Parent)
+        {
+            Acl[] acl = past.State.Tree.Acls.Get(znode.AclId);
+            if (!acl.SequenceEqual(Acl.Open))
+                return owner == serverPath ? null : new(owner, acl);
+            owner = owner.IsRoot ? owner : owner.Parent;
+        }
+
+        return null;
     }
 
     private async Task ApplyAsync(CoordinationClient client, SubtreePlan plan, CancellationToken cancellationToken)

@@ -41,18 +41,7 @@ internal abstract class ConfigCommand : CliCommand
         Add(_profiles);
     }
 
-    /// <summary>Returns the command-line options that select a configuration source, quoted for a POSIX shell.</summary>
-    protected static string ArgumentsOf(CoordinationConfigurationSource source)
-    {
-        static string Quote(string word) => word.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-')
-            ? word
-            : "'" + word.Replace("'", @"'\''", StringComparison.Ordinal) + "'";
-
-        string layout = source.Layout switch { ConfigurationLayout.JsonDocument => "json", ConfigurationLayout.SpringCloud => "spring", _ => "keys" };
-        return $"--root {Quote(source.Root)} --layout {layout}"
-            + (source.ApplicationName is { } application ? $" --application {Quote(application)}" : "")
-            + string.Concat(source.Profiles.Select(static profile => $" --profile {Quote(profile)}"));
-    }
+    protected bool IsRootGiven(Invocation call) => call.Get(_root) is not null;
 
     /// <summary>Connects, and determines the configuration's root znode and layout.</summary>
     protected async Task<SettingStore> OpenAsync(Invocation call, CancellationToken cancellationToken)

@@ -35,7 +35,7 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         SettingFile file = await SettingFile.ReadAsync(call, call.Get(_file), cancellationToken);
-        SettingStore store = await OpenAsync(call, cancellationToken);
+        SettingStore store = await OpenForChangeAsync(call, call.Get(_dryRun), cancellationToken);
         StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
         if (!call.Get(_prune))
             SettingStore.RequireValid(stored.Snapshot);

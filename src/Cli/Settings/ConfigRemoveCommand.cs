@@ -17,7 +17,7 @@ internal sealed class ConfigRemoveCommand : ConfigWriteCommand
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         string key = call.Get(_key);
-        SettingStore store = await OpenAsync(call, cancellationToken);
+        SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
         StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
         SettingStore.RequireValid(stored.Snapshot);
         ConfigurationPlan plan = stored.PlanRemove(key);

@@ -19,7 +19,7 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         long revision = call.Get(_revision);
-        SettingStore store = await OpenAsync(call, cancellationToken);
+        SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
         ConfigurationPlan plan = await store.Writer.PlanRollbackAsync(revision, force: true, cancellationToken);
         if (plan.CrossesGap)
         {

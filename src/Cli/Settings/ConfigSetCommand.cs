@@ -48,7 +48,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             };
         }
 
-        SettingStore store = await OpenAsync(call, cancellationToken);
+        SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
         if (key is ['/', ..])
             call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
         return await WriteAsync(call, store, message => SetAsync(call, store, key, value, message, cancellationToken), cancellationToken);

@@ -20,8 +20,15 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
             : await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source.Root, cancellationToken);
         if (call.Json)
         {
-            call.Output.Json(instances.Select(static instance =>
-                new { instance.Application, instance.Host, instance.ProcessId, instance.State, Zxid = Formats.Hex(instance.Zxid), instance.Reason }));
+            call.Output.Json(instances.Select(static instance => new
+            {
+                instance.Application,
+                instance.Host,
+                instance.ProcessId,
+                instance.State,
+                Zxid = Formats.Hex(instance.Zxid),
+                instance.Reason,
+            }));
         }
         else if (instances.Count > 0)
         {

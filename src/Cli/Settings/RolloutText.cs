@@ -6,12 +6,12 @@ namespace Coordination.Cli.Settings;
 internal static class RolloutText
 {
     public static string NoInstances(string root) =>
-        $"No running instance reports for {root}. Check --root, --layout, --application and --profile. Applications on version 0.1 do not report.";
+        $"No running instance reports for {root}. Check --app, --root, --layout, --application and --profile. Applications on version 0.1 do not report.";
 
     public static string NameOf(RolloutState state) => state.ToString().ToLowerInvariant();
 
     public static string Describe(ConfigurationInstance instance) =>
-        $"{NameOf(instance.State)}: {instance.Application} on {instance.Host}, process {instance.ProcessId}. {instance.Reason}";
+        $"{NameOf(instance.State)}: {LabelOf(instance)}. {instance.Reason}";
 
     /// <summary>Returns a sentence such as <c>0 applied, 3 rejected: Prices:Vat is not an Int32.</c></summary>
     public static string Summarize(IReadOnlyList<ConfigurationInstance> instances)
@@ -23,4 +23,6 @@ internal static class RolloutText
         return $"{Count(RolloutState.Applied)} applied, {Count(RolloutState.Rejected)} rejected{unknown}"
             + (reason is null ? "." : $": {reason.TrimEnd('.')}.");
     }
+
+    private static string LabelOf(ConfigurationInstance instance) => $"{instance.Application} on {instance.Host}/{instance.ProcessId}";
 }

@@ -1,3 +1,4 @@
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
@@ -55,6 +56,19 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
                 $"The change needs a transaction of at least {plan.MinimumRequestSize:N0} bytes, but the limit is {limit:N0}. Nothing was "
                 + "changed. Store less, or raise the servers' jute.maxbuffer and pass --max-request-size.");
         }
+    }
+
+    /// <summary>Reports a stored change, and warns if it created znodes that only look protected.</summary>
+    public Task DescribeAsync(ConfigurationCommit commit, string verb, CancellationToken cancellationToken)
+    {
+        if (commit.Warning is { } warning)
+            Warn([warning]);
+        string revision = commit.Revision is { } number ? $" in revision {number}" : "";
+        call.Output.Note($"{verb} {Formats.Count(commit.Changes.Count, "key")} under {commit.Plan.Before.Root}{revision}.");
+
+        // A changed value counts too, because its revision is a new znode with the same readers.
+        IEnumerable<ZnodePath> written = commit.Changes.SelectMany(change => commit.Plan.After.GetPaths(change.Key));
+        return OpenZnodeWarning.WarnAsync(call, written.Distinct(), cancellationToken);
     }
 
     public void Warn(IEnumerable<string> warnings)

@@ -152,9 +152,14 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     [Fact]
     public async Task Config_commands_warn_if_the_same_keys_have_a_second_history_written_via_a_chroot_until_it_is_purged()
     {
+        // The first history starts outside the chroot, because the writer may not create it inside.
+        await _tool.Client.CreateOrSetAsync("/shop/config", "");
+        await _tool.Client.SetAclAsync("/shop", [new(Permissions.Read | Permissions.Admin, "world", "anyone")]);
         await ConfigAsync("set", "A", "hunter2", "--root", "/shop/config");
         await ConfigAsync("set", "A", "2", "--root", "/shop/config");
-        await ConfigAsync("set", "A", "3", "--server", $"{_tool.Server.ConnectionString}/shop");
+        await _tool.Client.SetAclAsync("/shop", Acl.Open);
+        await using CoordinationClient inside = Testing.TestClient.Create($"{_tool.Server.ConnectionString}/shop");
+        await new ConfigurationWriter(inside, "/config").SetAsync("A", "3");
 
         (await RunAsync("history", "--root", "/shop/config")).Expect(ExitCodes.Success, "/:config-history/%2Fshop%2Fconfig");
         (await RunAsync("set", "A", "4", "--root", "/shop/config")).Expect(ExitCodes.Success, "/:config-history/%2Fshop%2Fconfig");

@@ -14,7 +14,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
 
         long zxid = (await Writer.ExistsAsync("/apps/orders/Backends/1/Url"))!.Value.Czxid;
         Assert.Equal(zxid, (await Writer.ExistsAsync("/apps"))!.Value.Czxid);
-        Assert.Equal(zxid, (await Writer.ExistsAsync("/:config-history/%2Fapps%2Forders/0000000001"))!.Value.Czxid);
+        Assert.Equal(zxid, (await Writer.ExistsAsync("/apps/:config-history/%2Forders/0000000001"))!.Value.Czxid);
         ConfigurationRevision revision = (await writer.GetHistoryAsync())[0];
         Assert.Equal(("ann", "Add a backend", "Backends:1:Url"), (revision.Author, revision.Message, Assert.Single(revision.Keys)));
     }
@@ -140,10 +140,13 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
         Assert.Null((await writer.CommitAsync(await writer.PlanRollbackAsync(2))).Warning);
     }
 
-    [Fact]
-    public async Task History_is_created_in_the_chroot_that_the_application_instances_use()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task History_is_created_in_the_chroot_that_the_application_instances_use(bool isRunning)
     {
-        await WriteAsync("/shop/:config-status/%2Fconfig/instance", "");
+        if (isRunning)
+            await WriteAsync("/shop/:config-status/%2Fconfig/instance", "");
         await using CoordinationClient inside = FrozenTime.CreateClient($"{Server.ConnectionString}/shop");
 
         await new ConfigurationWriter(Writer, "/shop/config").SetAsync("A", "1");

@@ -42,7 +42,11 @@ internal sealed class ExportCommand : CliCommand
         if (all.Find(static znode => znode.Acl.Any(AclText.IsMasked)) is { } masked)
             call.Output.Warning($"Without the ADMIN permission, the ACL of {masked.Path} lacks its hashes. To import it, pass --no-acl.");
 
-        IEnumerable<string> lines = ExportFile.Format(root, all);
+        var exposure = new CopyExposure(call, settings);
+        GoverningAcl governing = await exposure.FindAsync(root, cancellationToken);
+        bool isProtected = !governing.IsPublic || all.Exists(static znode => !znode.Acl.SequenceEqual(Acl.Open));
+        bool inherits = isProtected && await exposure.IsEnforcedAsync(cancellationToken);
+        IEnumerable<string> lines = ExportFile.Format(root, all, inherits ? governing : null);
         if (file is null)
         {
             call.Output.Lines(lines);

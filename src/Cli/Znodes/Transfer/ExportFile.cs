@@ -12,11 +12,16 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
 {
     private const int Version = 1;
 
-    public static IEnumerable<string> Format(ZnodePath root, IReadOnlyList<WalkedZnode> znodes)
+    /// <summary>The ACL that governed the root, or null if inherited ACLs protected nothing at the source.</summary>
+    public GoverningAcl? Inherited { get; init; }
+
+    public static IEnumerable<string> Format(ZnodePath root, IReadOnlyList<WalkedZnode> znodes, GoverningAcl? inherited)
     {
         yield return "{";
         yield return $"  \"version\": {Version},";
         yield return $"  \"root\": {Output.ToJsonLine(root)},";
+        if (inherited is not null)
+            yield return $"  \"inherited\": {Output.ToJsonLine(new { From = inherited.Owner, inherited.Readers })},";
         yield return "  \"znodes\": [";
         for (int i = 0; i < znodes.Count; i++)
         {
@@ -61,12 +66,30 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
             }
         }
 
-        return new(root, [.. znodes.Values]);
+        GoverningAcl? inherited = withAcl && top.TryGetProperty("inherited", out JsonElement source) ? ParseInherited(source, name) : null;
+        return new(root, [.. znodes.Values]) { Inherited = inherited };
     }
 
-    public ExportFile MoveTo(ZnodePath root) => new(
-        root,
-        [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);
+    public ExportFile MoveTo(ZnodePath root) => this with
+    {
+        Root = root,
+        Znodes = [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })],
+    };
+
+    private static GoverningAcl ParseInherited(JsonElement element, string name)
+    {
+        CliException Invalid() => CliException.Usage($"{name}: \"inherited\" needs a path in \"from\" and an array of scheme:id in \"readers\".");
+
+        if (element.ValueKind != JsonValueKind.Object)
+            throw Invalid();
+        if (!element.TryGetProperty("from", out JsonElement from) || !ZnodePath.TryParse(Text(from, "from"), null, out ZnodePath owner))
+            throw Invalid();
+        if (!element.TryGetProperty("readers", out JsonElement readers) || readers.ValueKind != JsonValueKind.Array)
+            throw Invalid();
+
+        return new(owner, [.. readers.EnumerateArray().Select(reader =>
+            Text(reader, "readers").Split(':', 2) is [var scheme, var id] ? new Acl(Permissions.Read, scheme, id) : throw Invalid())]);
+    }
 
     private static ExportedZnode ParseZnode(JsonElement element, bool withAcl)
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Cli.Applications;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
@@ -20,8 +21,11 @@ internal sealed class ImportCommand : CliCommand
             "import",
             "Create the znodes of an export.",
             "coordination import app.json",
-            "coordination import app.json --to /staging/app --overwrite") =>
+            "coordination import app.json --to /staging/app --overwrite")
+    {
         AddAll(_file, _to, _overwrite, _skip, _noAcl, _noCounters, _dryRun);
+        AddYesOption();
+    }
 
     public override string Remarks => """
         If an existing znode has another value, nothing is imported unless you pass --overwrite or --skip-existing.
@@ -46,6 +50,7 @@ internal sealed class ImportCommand : CliCommand
 
         plan.Counters.Confirm(call, call.Get(_noCounters));
         bool dryRun = call.Get(_dryRun);
+        await ConfirmReadersAsync(call, export, plan, cancellationToken);
         if (!dryRun)
             await WriteAsync(call, plan, overwrite, cancellationToken);
         else if (!call.Json)
@@ -58,6 +63,34 @@ internal sealed class ImportCommand : CliCommand
             $"{(dryRun ? "Would import" : "Imported")} {export.Root}: {plan.Missing.Count:N0} created, {updated:N0} updated, {skipped:N0} skipped, "
                 + $"{plan.Unchanged:N0} unchanged.");
         return ExitCodes.Success;
+    }
+
+    private async Task ConfirmReadersAsync(Invocation call, ExportFile export, ImportPlan plan, CancellationToken cancellationToken)
+    {
+        if (export.Inherited is not { } inherited)
+            return;
+
+        var exposure = new CopyExposure(call, await call.Connection.GetSettingsAsync(cancellationToken));
+        foreach (ExportedZnode znode in plan.Missing)
+            exposure.Plan(znode.Path, znode.Acl);
+
+        Dictionary<ZnodePath, IReadOnlyList<Acl>?> acls = export.Znodes.ToDictionary(static znode => znode.Path, static znode => znode.Acl);
+        IEnumerable<ExportedZnode> written = plan.Missing.Concat(call.Get(_overwrite) ? plan.Different.Select(static change => change.Znode) : []);
+        await exposure.ConfirmAsync(
+            from znode in written where znode is { Acl: null, Data.Length: > 0 } select (znode.Path, SourceOf(znode.Path)),
+            call.Get(_dryRun),
+            cancellationToken);
+
+        GoverningAcl SourceOf(ZnodePath path)
+        {
+            for (; path != export.Root; path = path.Parent)
+            {
+                if (acls.GetValueOrDefault(path) is { } acl)
+                    return new(exposure.OnServer(path), acl);
+            }
+
+            return inherited;
+        }
     }
 
     private static async Task WriteAsync(Invocation call, ImportPlan plan, bool overwrite, CancellationToken cancellationToken)

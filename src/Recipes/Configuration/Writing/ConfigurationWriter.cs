@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
@@ -15,6 +16,9 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     public const int MaxMessageLength = 1000;
 
     internal const int MaxAttempts = 50;
+
+    /// <summary>ZooKeeper before 3.7 closes the connection when a client asks for its identity, so such a client asks only once.</summary>
+    private static readonly ConditionalWeakTable<ICoordinationClient, string> AuthorsOnOldServers = [];
 
     private readonly ICoordinationClient _client;
     private readonly CoordinationConfigurationSource _source;
@@ -70,6 +74,9 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     {
         ArgumentNullException.ThrowIfNull(client);
         await CallerContext.Leave();
+        if (AuthorsOnOldServers.TryGetValue(client, out string? known))
+            return known;
+
         try
         {
             IEnumerable<string> users = (await client.WhoAmIAsync(cancellationToken))
@@ -79,7 +86,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         }
         catch (ServerTooOldException)
         {
-            return LocalUser;
+            return AuthorsOnOldServers.GetValue(client, static _ => LocalUser);
         }
     }
 

@@ -54,6 +54,10 @@ internal sealed class HistoryMove(ICoordinationClient client, ZnodePath root)
 
         byte[] data = JsonSerializer.SerializeToUtf8Bytes(state, HistoryJson.Default.HistoryState);
         await AddCopyAsync(directory, target, data, HistoryPlacement.ForRevisions(inherited), cancellationToken);
+
+        // Under a directory that keeps its own ACL, open revisions would inherit that one instead of the root's.
+        if (!AclTree.IsOpen(_steps[^1].Acl!))
+            inherited = Acl.Open;
         foreach (string name in (await client.GetChildrenAsync(directory, cancellationToken)).Names)
             await AddRevisionAsync(directory / name, target / name, inherited, cancellationToken);
         _steps.Add(new(OpCode.Delete, directory, Version: stat.Version));

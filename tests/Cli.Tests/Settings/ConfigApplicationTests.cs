@@ -1,0 +1,102 @@
+using System.Text.Json;
+using Coordination.Client;
+
+namespace Coordination.Cli.Tests.Settings;
+
+public sealed class ConfigApplicationTests : IAsyncLifetime
+{
+    private TestTool _tool = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _tool = await TestTool.StartAsync();
+        await _tool.Client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/orders"}""");
+        await _tool.Client.CreateAsync("/orders");
+    }
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Fact]
+    public async Task A_change_without_the_app_option_is_refused_unless_the_root_exists_or_is_named()
+    {
+        (await RunAsync("set Vat 21")).Expect(ExitCodes.Usage, "(orders), pass --app");
+        (await RunAsync("set Vat 21 --application orders")).Expect(ExitCodes.Usage, "(orders), pass --app");
+        Assert.Null(await _tool.Client.ExistsAsync("/config"));
+
+        (await RunAsync("set Vat 21 --root /config")).Expect(ExitCodes.Success, "warning: No registered application");
+        (await RunAsync("set Vat 22")).Expect(ExitCodes.Success, "warning: No registered application");
+        Assert.DoesNotContain("warning", (await RunAsync("set Vat 21 --root /orders/config")).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/orders/config", "/orders", "/config")]
+    [InlineData("/team/shop/config/eu", "/team/shop", "/config/eu")]
+    [InlineData("/shop", "/shop", "/")]
+    public async Task A_change_inside_the_chroot_continues_a_history_from_before_the_first_start(string outside, string chroot, string root)
+    {
+        string inside = $"--root {root} --server {_tool.Server.ConnectionString}{chroot}";
+        await _tool.WithInput("""{"Vat": 19}""").SucceedAsync("config", "import", "-", "--root", outside);
+        await _tool.Client.CreateAsync($"{chroot}/:config-status");
+
+        (await RunAsync($"set Vat 21 {inside}")).Expect(ExitCodes.Success, "revision 2");
+        (await RunAsync($"rollback 1 {inside}")).Expect(ExitCodes.Success);
+
+        Assert.Equal("19", (await RunAsync($"get Vat --root {outside}")).Output);
+    }
+
+    [Fact]
+    public async Task Removing_a_section_that_holds_another_roots_history_names_the_cause()
+    {
+        (await RunAsync("set Vat 21 --app orders --root /config/eu/nl")).Expect(ExitCodes.Success);
+
+        (await RunAsync("rm eu --yes --app orders")).Expect(ExitCodes.Conflict, "history of another configuration root");
+    }
+
+    [Theory]
+    [InlineData("set Vat 21%")]
+    [InlineData("rm Vat")]
+    [InlineData("import -")]
+    [InlineData("rollback 0")]
+    public async Task A_rejected_change_warns_by_default_with_an_undo_command_that_works(string change)
+    {
+        await File.WriteAllTextAsync(_tool.Directory.Combine("c.json"), $$"""{"server": "{{_tool.Server.ConnectionString}}"}""");
+        await RunAsync("set Vat 19 --app orders");
+        await ReportAsync("Vat is wrong.");
+        _tool.WithInput("""{"Vat": "21%"}""");
+
+        CommandResult result = await RunAsync($"{change} --app orders --context c.json");
+
+        result.Expect(ExitCodes.Success, "warning: 0 applied, 1 rejected: Vat is wrong.").Expect(ExitCodes.Success, "can fail to start");
+        string undo = result.Error.Split("run: coordination config ")[1].Trim();
+        Assert.EndsWith("--app orders --context c.json", undo, StringComparison.Ordinal);
+        (await RunAsync(undo)).Expect(ExitCodes.Success);
+        Assert.Equal("19", (await RunAsync("get Vat --app orders")).Output);
+    }
+
+    [Theory]
+    [InlineData("y\n", "", ExitCodes.CheckFailed, "19")]
+    [InlineData("\n", "", ExitCodes.Success, "21%")]
+    [InlineData("y\n", " --json", ExitCodes.Success, "21%")]
+    [InlineData("y\n", " --no-wait", ExitCodes.Success, "21%")]
+    public async Task A_terminal_offers_to_undo_a_rejected_change(string answer, string options, int exitCode, string value)
+    {
+        await RunAsync("set Vat 19 --app orders");
+        await ReportAsync("Vat is wrong.");
+        _tool.WithInput(answer).IsTerminal = true;
+
+        (await RunAsync($"set Vat 21% --app orders{options}")).Expect(exitCode);
+
+        Assert.Equal([value], (await RunAsync("get Vat --app orders")).Lines);
+    }
+
+    /// <summary>Writes the report of a simulated instance that has processed every change.</summary>
+    private async Task ReportAsync(string? rejection, params object[] warnings)
+    {
+        Dictionary<string, long> zxids = new() { ["/"] = long.MaxValue };
+        await _tool.Client.CreateOrSetAsync(
+            "/orders/:config-status/%2Fconfig/1",
+            JsonSerializer.Serialize(new { application = "orders", host = "h", processId = 1, layout = 0, zxids, rejection, warnings }));
+    }
+
+    private Task<CommandResult> RunAsync(string command) => _tool.RunAsync(["config", .. command.Split(' ')]);
+}
