@@ -1,3 +1,5 @@
+global using NSubstitute;
+
 // A stub for the class in Microsoft.Extensions.TimeProvider.Testing.
 sealed class FakeTimeProvider : TimeProvider
 {
