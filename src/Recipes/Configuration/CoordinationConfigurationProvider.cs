@@ -313,12 +313,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
     {
         lock (_gate)
         {
-            FindWarnings();
+            ConfigurationWarning[] warnings = InstanceReport.Clean(FindWarnings());
 
             // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
             if (_root.IsRoot && !_keys.HasRoot)
                 return null;
-            return _progress.ToReport(application, Registration.Host?.Verdict?.RejectionOf(this));
+            return _progress.ToReport(application, Registration.Host?.Verdict?.RejectionOf(this), warnings);
         }
     }
 

@@ -39,4 +39,9 @@ public sealed record ConfigurationInstance
     /// and never contains a configuration value.
     /// </summary>
     public string? Reason { get; init; }
+
+    /// <summary>
+    /// Gets the stored keys that probably do not have their intended effect in this instance. Versions before 0.3.0 report none.
+    /// </summary>
+    public IReadOnlyList<ConfigurationWarning> Warnings { get; init; } = [];
 }

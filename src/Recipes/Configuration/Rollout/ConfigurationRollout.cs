@@ -210,6 +210,7 @@ public sealed class ConfigurationRollout
             Zxid = Report?.Zxids.Values.Max() ?? 0,
             State = state,
             Reason = reason,
+            Warnings = InstanceReport.Clean(Report?.Warnings),
         };
     }
 }

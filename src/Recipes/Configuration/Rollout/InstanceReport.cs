@@ -19,9 +19,11 @@ internal sealed record InstanceReport(
     ConfigurationLayout Layout,
     IReadOnlyDictionary<string, long> Zxids,
     string? Rejection = null,
-    bool ReadFailed = false)
+    bool ReadFailed = false,
+    IReadOnlyList<ConfigurationWarning?>? Warnings = null)
 {
     private const int MaxTextLength = 500;
+    private const int MaxWarnings = 50;
 
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
     public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
@@ -29,6 +31,15 @@ internal sealed record InstanceReport(
     /// <summary>Shortens text and removes control characters, so that it is safe to store and to print.</summary>
     public static string Clean(string text) =>
         string.Concat(text.EnumerateRunes().Take(MaxTextLength).Select(static rune => System.Text.Rune.IsControl(rune) ? " " : rune.ToString()));
+
+    /// <summary>Limits the number and the length of warnings, so that they are safe to store and to print.</summary>
+    public static ConfigurationWarning[] Clean(IEnumerable<ConfigurationWarning?>? warnings)
+    {
+        ConfigurationWarning[] all = [.. warnings?.OfType<ConfigurationWarning>() ?? []];
+        if (all.Length > MaxWarnings)
+            all = [.. all[..(MaxWarnings - 1)], new("", $"The instance's log has {all.Length - MaxWarnings + 1} more warnings.")];
+        return [.. all.Select(static warning => new ConfigurationWarning(Clean(warning.Key), Clean(warning.Message)))];
+    }
 
     /// <returns>Null if the data is not a report.</returns>
     public static InstanceReport? TryParse(ReadOnlySpan<byte> data)

@@ -45,7 +45,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
 
     /// <param name="otherRejection">Why the application does not use values that the source accepted, or null.</param>
     /// <returns>The status report, or null if the source has not reached a server yet.</returns>
-    public InstanceReport? ToReport(string application, string? otherRejection)
+    public InstanceReport? ToReport(string application, string? otherRejection, ConfigurationWarning[] warnings)
     {
         lock (_gate)
         {
@@ -54,7 +54,9 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
             for (int i = 0; i < subtrees.Length; i++)
                 zxids[RolloutPaths.Relative(subtrees[i], root).Value] = _zxids[i];
             string? rejection = (_rejection ?? otherRejection) is { } text ? InstanceReport.Clean(text) : null;
-            return _hasResult ? new(application, Environment.MachineName, Environment.ProcessId, layout, zxids, rejection, _readFailed) : null;
+            return _hasResult
+                ? new(application, Environment.MachineName, Environment.ProcessId, layout, zxids, rejection, _readFailed, warnings)
+                : null;
         }
     }
 }
