@@ -110,7 +110,7 @@ public sealed class OrdinaryHostTests : HostFixture
         FailOnce(client, (Exception)Activator.CreateInstance(type, "Other")!);
 
         await fixture.NewClient().SetAsync("/config/a", "2"u8.ToArray());
-        await time.AdvanceToTimerAsync(BackgroundLoop.RetryDelay);
+        await time.AdvanceToTimerAsync(TimeSpan.FromSeconds(1));
 
         await UntilAsync(() => configuration["a"] == "2", "the read is retried");
         Assert.Single(Log.Problems());
