@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -67,9 +68,14 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
 
         // Compare values, because the application can read the setting itself and pass it to any overload.
         bool isConfigured = services.GetService<IConfiguration>()?.AsEnumerable().Any(setting => setting.Value == connectionString) == true;
-        if (!isConfigured)
-            Logger.EmbeddedServerUnused();
-        return isConfigured;
+
+        // A deployed application can keep its embedded server as a fallback for development. Using it would give each instance its own locks.
+        bool mayBeDeployed = _server.IsPerHost && services.GetService<IHostEnvironment>()?.IsDevelopment() != true;
+        if (isConfigured && !mayBeDeployed)
+            return true;
+
+        Logger.EmbeddedServerUnused();
+        return false;
     }
 
     // A host can embed a server for one client, which then has no address, and use a real ensemble with another.

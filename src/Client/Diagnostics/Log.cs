@@ -78,6 +78,6 @@ internal static partial class Log
     [LoggerMessage(
         19,
         LogLevel.Warning,
-        "The client does not use the embedded server, because its connection string is set in code. To use it, set ConnectionString to \"\"")]
+        "The client does not use the embedded server, because it has its own connection string. To use it, set ConnectionString to \"\"")]
     public static partial void EmbeddedServerUnused(this ILogger logger);
 }

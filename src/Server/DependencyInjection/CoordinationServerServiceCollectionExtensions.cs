@@ -47,7 +47,8 @@ public static class CoordinationServerServiceCollectionExtensions
 
     /// <summary>
     /// Runs an embedded server for the lifetime of the host and registers its address. A client in the same host connects to it unless the
-    /// client has its own connection string. Calling this method again configures the same server.
+    /// client has its own connection string. In the Development environment, it also replaces one that comes from configuration.
+    /// Calling this method again configures the same server.
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="configure">Configures the server, or null for the defaults: a free port and a temporary directory.</param>

@@ -27,6 +27,9 @@ internal sealed class HostedEmbeddedServer(
     public EmbeddedServer? Server => _server;
 
     /// <inheritdoc/>
+    public bool IsPerHost => true;
+
+    /// <inheritdoc/>
     public bool Authenticates => !_isIsolated && _authenticates.Value;
 
     /// <inheritdoc/>

@@ -62,6 +62,7 @@ public sealed class ProductionSettingsTests
     public async Task An_embedded_server_works_with_production_settings(string overload)
     {
         HostApplicationBuilder builder = ProductionBuilder();
+        builder.Environment.EnvironmentName = overload == "default" ? Environments.Production : Environments.Development;
         object? key = Register(builder, overload).UseTestClock()
             .ConfigureTls(static _ => throw new InvalidOperationException("There is no certificate store."))
             .ConfigureAccess(static path => path == "/private" ? [Acl.Creator[0] with { Scheme = "x509", Id = "CN=orders" }] : null)
@@ -82,17 +83,41 @@ public sealed class ProductionSettingsTests
         await host.StopAsync();
     }
 
-    [Fact]
-    public async Task Hosts_with_production_settings_share_a_running_embedded_server()
+    [Theory]
+    [InlineData("section", "Production")]
+    [InlineData("string", "Production")]
+    [InlineData("delegate", "Staging")]
+    [InlineData("named", "eu-west")]
+    [InlineData("keyed", "Production")]
+    public void A_deployed_client_with_its_own_address_stays_on_its_ensemble_beside_an_embedded_server(string overload, string environment)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
+        builder.Configuration["Coordination:ConnectionString"] = builder.Configuration["ConnectionStrings:zk"] = Production;
+        object? key = Register(builder, overload).ServiceKey;
+        builder.Services.AddEmbeddedCoordinationServer();
+        using IHost host = builder.Build();
+
+        Assert.Equal(Production, OptionsOf(host, key as string).ConnectionString);
+    }
+
+    [Theory]
+    [InlineData("default")]
+    [InlineData("section")]
+    [InlineData("string")]
+    [InlineData("delegate")]
+    [InlineData("named")]
+    [InlineData("keyed")]
+    public async Task Hosts_with_production_settings_share_a_running_embedded_server(string overload)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         foreach (int version in (int[])[0, 1])
         {
             HostApplicationBuilder builder = ProductionBuilder();
-            builder.AddCoordination().UseTestClock().Services.UseEmbeddedCoordinationServer(server);
+            object? key = Register(builder, overload).UseTestClock().ServiceKey;
+            builder.Services.UseEmbeddedCoordinationServer(server);
             using IHost host = builder.Build();
-            Assert.Empty(OptionsOf(host).ConnectionString);
-            var client = host.Services.GetRequiredService<ICoordinationClient>();
+            Assert.Empty(OptionsOf(host, key as string).ConnectionString);
+            var client = host.Services.GetRequiredKeyedService<ICoordinationClient>(key);
 
             await client.CreateOrSetAsync("/visits", "x");
 
@@ -105,7 +130,7 @@ public sealed class ProductionSettingsTests
     [InlineData("another.invalid", "")]
     public void A_second_ensemble_is_kept_only_if_the_embedded_server_is_there_for_a_client_without_an_address(string? first, string second)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:Coordination", first), new("ConnectionStrings:zk", Production)]);
         builder.AddCoordination().Services.AddEmbeddedCoordinationServer();
         builder.AddKeyedCoordinationClient("zk");
@@ -117,7 +142,7 @@ public sealed class ProductionSettingsTests
     [Fact]
     public void An_address_written_in_code_takes_precedence_over_the_embedded_server()
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.AddCoordination(Production).Services.AddEmbeddedCoordinationServer();
         using IHost host = builder.Build();
 
