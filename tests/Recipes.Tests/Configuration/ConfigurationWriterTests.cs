@@ -1,10 +1,31 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
 public sealed class ConfigurationWriterTests : ConfigurationFixture
 {
+    [Fact]
+    public async Task The_injected_writer_changes_the_last_source_in_its_layout()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.AddCoordination(Server.ConnectionString)
+            .AddConfiguration("/shared", static source => source.ConnectTimeout = Hang.Limit)
+            .AddConfiguration("/config", static source => (source.ConnectTimeout, source.Layout) = (Hang.Limit, ConfigurationLayout.JsonDocument));
+        IHost host = await Task.Run(builder.Build);
+        await using var disposal = (IAsyncDisposable)host;
+        IConfiguration configuration = host.Services.GetRequiredService<IConfiguration>();
+
+        await host.Services.GetRequiredService<IConfigurationWriter>().ImportAsync("""{"Prices": {"Vat": 21}}""");
+
+        await UntilAsync(() => configuration["Prices:Vat"] == "21", "the application reads the value");
+        Assert.Null(await Writer.ExistsAsync("/shared"));
+    }
+
     [Fact]
     public async Task Set_writes_the_parents_the_value_and_the_history_in_one_transaction()
     {
