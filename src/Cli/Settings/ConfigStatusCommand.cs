@@ -28,6 +28,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
                 instance.State,
                 Zxid = Formats.Hex(instance.Zxid),
                 instance.Reason,
+                Warnings = instance.Warnings.Select(static warning => new { warning.Key, warning.Message }),
             }));
         }
         else if (instances.Count > 0)
@@ -39,6 +40,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
             ]));
         }
 
+        store.Warn(RolloutText.WarningsOf(instances));
         call.Output.Note(instances.Count == 0 ? RolloutText.NoInstances(store.Writer.Root.Value) : RolloutText.Summarize(instances));
         return instances.Count > 0 && instances.All(static instance => instance.State == RolloutState.Applied)
             ? ExitCodes.Success

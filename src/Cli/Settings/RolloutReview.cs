@@ -31,6 +31,7 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
 
         foreach (ConfigurationInstance instance in instances.Where(static instance => instance.State != RolloutState.Applied))
             call.Output.Note(RolloutText.Describe(instance));
+        store.Warn(RolloutText.WarningsOf(instances));
 
         string summary = RolloutText.Summarize(instances);
         if (instances.Any(static instance => instance.State == RolloutState.Rejected))

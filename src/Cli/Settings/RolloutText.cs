@@ -1,3 +1,4 @@
+using Coordination.Cli.Znodes;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -13,14 +14,23 @@ internal static class RolloutText
     public static string Describe(ConfigurationInstance instance) =>
         $"{NameOf(instance.State)}: {LabelOf(instance)}. {instance.Reason}";
 
+    /// <summary>Returns each distinct warning once, with the instances that report it.</summary>
+    public static IEnumerable<string> WarningsOf(IReadOnlyList<ConfigurationInstance> instances) =>
+        from instance in instances
+        from warning in instance.Warnings
+        group LabelOf(instance) by warning into same
+        select $"{same.Key.Message} ({ZnodeOptions.Some([.. same])})";
+
     /// <summary>Returns a sentence such as <c>0 applied, 3 rejected: Prices:Vat is not an Int32.</c></summary>
     public static string Summarize(IReadOnlyList<ConfigurationInstance> instances)
     {
         int Count(RolloutState state) => instances.Count(instance => instance.State == state);
 
         string unknown = Count(RolloutState.Unknown) is > 0 and var count ? $", {count} unknown" : "";
+        int warnedCount = instances.Count(static instance => instance is { State: RolloutState.Applied, Warnings.Count: > 0 });
+        string warned = warnedCount > 0 ? $" ({warnedCount} with warnings)" : "";
         string? reason = instances.FirstOrDefault(static instance => instance.State == RolloutState.Rejected)?.Reason;
-        return $"{Count(RolloutState.Applied)} applied, {Count(RolloutState.Rejected)} rejected{unknown}"
+        return $"{Count(RolloutState.Applied)} applied{warned}, {Count(RolloutState.Rejected)} rejected{unknown}"
             + (reason is null ? "." : $": {reason.TrimEnd('.')}.");
     }
 

@@ -89,6 +89,19 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
         Assert.Equal([value], (await RunAsync("get Vat --app orders")).Lines);
     }
 
+    [Fact]
+    public async Task A_change_and_the_status_show_the_warnings_of_the_instances()
+    {
+        const string Warning = "warning: Vatt matches no property. (orders on h/1)";
+        await ReportAsync(rejection: null, new { key = "Vatt", message = "Vatt matches no property." });
+
+        (await RunAsync("set Vatt 21 --app orders")).Expect(ExitCodes.Success, Warning).Expect(ExitCodes.Success, "1 applied (1 with warnings)");
+        (await RunAsync("status --app orders")).Expect(ExitCodes.Success, Warning);
+
+        JsonElement instance = (await RunAsync("status --app orders --json")).Json[0];
+        Assert.Equal("Vatt", instance.GetProperty("warnings")[0].GetProperty("key").GetString());
+    }
+
     /// <summary>Writes the report of a simulated instance that has processed every change.</summary>
     private async Task ReportAsync(string? rejection, params object[] warnings)
     {
