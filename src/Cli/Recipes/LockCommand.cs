@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Diagnostics;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Recipes;
 
@@ -70,9 +71,12 @@ internal sealed class LockCommand : CliCommand
             IDistributedLock mutex = client.CreateLock(target.Path, new() { Identity = call.Get(_identity), Naming = call.Get(_naming) });
             await using IDistributedLockHandle handle = await AcquireAsync(call, mutex, target, signals.Interrupted);
 
-            // Print this note only to a terminal, because schedulers such as cron send a report whenever a job writes any output.
+            // Print these only to a terminal, because schedulers such as cron send a report whenever a job writes any output.
             if (call.Terminal.IsErrorTerminal)
+            {
                 call.Output.Note($"Acquired the lock {target}.");
+                await OpenZnodeWarning.WarnAsync(call, [target.Path], signals.Interrupted);
+            }
 
             TimeSpan grace = client.Session.Timeout / GraceDivisor;
             if (handle.HandleLostToken.IsCancellationRequested)

@@ -153,6 +153,20 @@ public sealed class ApplicationTests
         Assert.False(File.Exists(server.PathOf("ensemble/apps/shop/shop.pem")));
     }
 
+    [Theory]
+    [InlineData("config set Password changed")]
+    [InlineData("config rm Password")]
+    public async Task Adoption_leaves_no_old_value_readable_outside_the_root(string change)
+    {
+        await using SecuredServer server = await StartAsync();
+        await server.SucceedAsync("create -p /:config-history/%2Fshop%2Fconfig", "config set Password secret --root /shop/config");
+        Assert.NotEmpty((await server.SucceedAsync($"{change} --root /shop/config", $"find /:config-history --name 0 {AsApp}")).Lines);
+
+        await server.SucceedAsync("app add shop --root /shop --yes");
+
+        Assert.Empty((await server.RunAsync($"find /:config-history --name 0 {AsApp}")).Lines);
+    }
+
     [Fact]
     public async Task A_removed_application_keeps_its_data_and_adding_it_again_revives_no_certificate()
     {
