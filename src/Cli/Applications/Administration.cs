@@ -33,7 +33,8 @@ internal sealed class Administration : IAsyncDisposable
     {
         CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
         if (!(await client.WhoAmIAsync(cancellationToken)).Any(static identity => identity.Scheme == "super"))
-            throw new CliException(ExitCodes.AccessDenied, "This command needs the superuser. Pass --context with the context.json of 'coordination init'.");
+            throw new CliException(
+                ExitCodes.AccessDenied, "This command needs the superuser. Pass --context with the context.json of 'coordination init'.");
 
         var administration = new Administration(client, await LockAsync(call, client, cancellationToken));
         try

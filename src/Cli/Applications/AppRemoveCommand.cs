@@ -51,7 +51,8 @@ internal sealed class AppRemoveCommand : CliCommand
         await new ApplicationZnodes(admin, application).RemoveAsync(deletesData, cancellationToken);
         call.Output.Result(
             new { Name = name, application.Root, Revoked = certificates.Count, DataDeleted = deletesData },
-            $"Removed the application '{name}' and revoked {Formats.Count(certificates.Count, "certificate")}. {(deletesData ? "Deleted" : "Kept")} {data}.");
+            $"Removed the application '{name}' and revoked {Formats.Count(certificates.Count, "certificate")}.",
+            $"{(deletesData ? "Deleted" : "Kept")} {data}.");
         await SharedZnodes.WarnOfAccessAsync(call, admin, application, cancellationToken);
         return ExitCodes.Success;
     }

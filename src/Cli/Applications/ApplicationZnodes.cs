@@ -68,7 +68,8 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
     /// <summary>Deletes the record last, so that an interrupted removal can be repeated.</summary>
     public async Task RemoveAsync(bool deletesData, CancellationToken cancellationToken)
     {
-        await admin.SaveAsync(admin.Roster with { Retired = [.. admin.Roster.Retired.Union(application.Identities, StringComparer.Ordinal)] }, cancellationToken);
+        await admin.SaveAsync(
+            admin.Roster with { Retired = [.. admin.Roster.Retired.Union(application.Identities, StringComparer.Ordinal)] }, cancellationToken);
         foreach (ZnodePath path in Services.Prepend(application.Root))
             await admin.Acls.RestrictAsync(path, application.Identities, Permissions.None, cancellationToken);
         foreach (ZnodePath service in Services)

@@ -24,7 +24,8 @@ internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> k
         HelpName = "subject|file",
     };
 
-    public static async Task WarnOfAccessAsync(Invocation call, Administration admin, RegisteredApplication application, CancellationToken cancellationToken)
+    public static async Task WarnOfAccessAsync(
+        Invocation call, Administration admin, RegisteredApplication application, CancellationToken cancellationToken)
     {
         ZnodeAcl acl = await admin.Client.GetAclAsync(ZnodePath.Root, cancellationToken);
         foreach (string identity in acl.Entries.Select(Identity.Of).Intersect(application.Identities, StringComparer.Ordinal))

@@ -85,7 +85,8 @@ internal sealed class CertIssueCommand : CliCommand
         await new PersonAccess(admin, person).GrantAsync(cancellationToken);
         files.Write();
         KnownCertificate certificate = await CertificateIssuer.EnsureAsync(admin, authority, person.Identity, files.Certificate, cancellationToken);
-        Report(call, certificate, files.Certificate, files.Context, $"It gives {access} access. Hand over its folder, to use with --context context.json.");
+        Report(call, certificate, files.Certificate, files.Context,
+            $"It gives {access} access. Hand over its folder, to use with --context context.json.");
     }
 
     private void Report(Invocation call, KnownCertificate certificate, string file, string? context, string advice) => call.Output.Result(

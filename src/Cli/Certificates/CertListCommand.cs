@@ -22,11 +22,13 @@ internal sealed class CertListCommand : CliCommand
         List<KnownCertificate> all = await CertificateLedger.ReadAsync(client, holders.All.Select(static holder => holder.File), cancellationToken);
         Row[] rows =
         [
-            .. from series in all.GroupBy(static certificate => certificate.Identity, StringComparer.Ordinal).OrderBy(static g => g.Key, StringComparer.Ordinal)
+            .. from series in all.GroupBy(static certificate => certificate.Identity, StringComparer.Ordinal)
+                .OrderBy(static g => g.Key, StringComparer.Ordinal)
                let holder = holders.Of(series.Key)
                let newest = series.LastOrDefault(static certificate => certificate.IsValid)
                from certificate in series
-               select new Row(holder.Name, holder.Role, holder.Identity, StateOf(certificate, newest), Formats.Time(certificate.Expires), certificate.Key),
+               select new Row(
+                   holder.Name, holder.Role, holder.Identity, StateOf(certificate, newest), Formats.Time(certificate.Expires), certificate.Key),
         ];
         if (call.Json)
             call.Output.Json(rows);

@@ -66,7 +66,8 @@ internal sealed class CertRevokeCommand : CliCommand
         {
             throw new CliException(
                 ExitCodes.NotFound,
-                $"No {(keepsNewest ? "earlier " : "")}certificate of '{name ?? holder.Name}' is known. For one that the tool did not issue, pass only --file.");
+                $"No {(keepsNewest ? "earlier " : "")}certificate of '{name ?? holder.Name}' is known. "
+                + "For one that the tool did not issue, pass only --file.");
         }
 
         chosen = chosen.FindAll(static certificate => !certificate.IsRevoked);
@@ -120,7 +121,8 @@ internal sealed class CertRevokeCommand : CliCommand
         TlsOptions tls = (await call.Connection.CreateOptionsAsync(cancellationToken)).Tls;
         string? own = AdminHttp.ReadTls(tls).ClientCertificateContext is { } context ? KnownCertificate.Of(context.TargetCertificate).Key : null;
         if (chosen.Exists(certificate => certificate.Key == own))
-            throw new CliException(ExitCodes.Conflict, "You are connected with this certificate. Renew it, connect with the new one, and pass --previous.");
+            throw new CliException(
+                ExitCodes.Conflict, "You are connected with this certificate. Renew it, connect with the new one, and pass --previous.");
     }
 
     private void RequireReplacement(Invocation call, Holder holder, List<KnownCertificate> chosen, KnownCertificate? newest)

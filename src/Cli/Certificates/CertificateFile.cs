@@ -51,7 +51,8 @@ internal static class CertificateFile
             .SelectMany(static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(static address => address.ToString()))),
     ];
 
-    private static byte[] ReadBytes(string file) => File.Exists(file) ? InputFile.ReadSmall(file) : throw CliException.Usage($"The file {file} does not exist.");
+    private static byte[] ReadBytes(string file) =>
+        File.Exists(file) ? InputFile.ReadSmall(file) : throw CliException.Usage($"The file {file} does not exist.");
 
     // "openssl req -x509" marks even a client's certificate as an authority by default, so only a root or a signing key counts as one.
     private static bool IsAuthority(X509Certificate2 certificate) =>

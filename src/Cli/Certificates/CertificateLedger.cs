@@ -45,16 +45,19 @@ internal static class CertificateLedger
         ReadAsync(client, [], cancellationToken);
 
     /// <summary>Returns the recorded certificates, oldest first, followed by those in the files that are not recorded.</summary>
-    public static async Task<List<KnownCertificate>> ReadAsync(ICoordinationClient client, IEnumerable<string?> files, CancellationToken cancellationToken)
+    public static async Task<List<KnownCertificate>> ReadAsync(
+        ICoordinationClient client, IEnumerable<string?> files, CancellationToken cancellationToken)
     {
         await client.SyncAsync(IssuedPath, cancellationToken);
         HashSet<string> revoked = new(await ListAsync(client, RevokedPath, cancellationToken), StringComparer.Ordinal);
         List<Znode?> records = await SubtreeWalker
-            .PipelineAsync(await ListAsync(client, IssuedPath, cancellationToken), key => client.TryGetAsync(IssuedPath / key, cancellationToken).AsTask())
+            .PipelineAsync(
+                await ListAsync(client, IssuedPath, cancellationToken), key => client.TryGetAsync(IssuedPath / key, cancellationToken).AsTask())
             .ToListAsync(cancellationToken);
         return
         [
-            .. records.OfType<Znode>().OrderBy(static record => record.Stat.Czxid).Select(static record => record.Read(LedgerJson.Default.KnownCertificate))
+            .. records.OfType<Znode>().OrderBy(static record => record.Stat.Czxid)
+                .Select(static record => record.Read(LedgerJson.Default.KnownCertificate))
                 .Concat(files.Select(CertificateFile.TryDescribe)).OfType<KnownCertificate>()
                 .DistinctBy(static certificate => certificate.Key, StringComparer.Ordinal)
                 .Select(certificate => certificate with { IsRevoked = revoked.Contains(certificate.Key) }),

@@ -74,7 +74,8 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
             }
             else if (property.Value.ValueKind != JsonValueKind.Null)
             {
-                target[property.Name] = property.Value.ValueKind == JsonValueKind.Array ? JsonArray.Create(property.Value) : JsonValue.Create(property.Value);
+                target[property.Name] =
+                    property.Value.ValueKind == JsonValueKind.Array ? JsonArray.Create(property.Value) : JsonValue.Create(property.Value);
             }
         }
     }

@@ -48,7 +48,8 @@ public sealed class ApplicationTests
     {
         await using SecuredServer server = await StartAsync();
         await server.SucceedAsync("app add orders --service carts", "acl set /apps/orders x509:CN=app:r", "rm /apps/:services/carts");
-        (string pem, string settings) = (server.PathOf("ensemble/apps/orders/orders.pem"), server.PathOf("ensemble/apps/orders/appsettings.Production.json"));
+        (string pem, string settings) =
+            (server.PathOf("ensemble/apps/orders/orders.pem"), server.PathOf("ensemble/apps/orders/appsettings.Production.json"));
         string certificate = await File.ReadAllTextAsync(pem);
         await File.WriteAllTextAsync(settings, """{ /* mine */ "coordination": { "SessionTimeout": "00:00:20" }, "List": [1], }""", Encoding.Unicode);
 
@@ -56,7 +57,8 @@ public sealed class ApplicationTests
 
         Assert.Equal(certificate, await File.ReadAllTextAsync(pem));
         IConfiguration read = new ConfigurationBuilder().AddJsonFile(settings).Build();
-        Assert.Equal(("00:00:20", "1", "/apps/:services"), (read["Coordination:SessionTimeout"], read["List:0"], read["Coordination:SharedServicesPath"]));
+        Assert.Equal(
+            ("00:00:20", "1", "/apps/:services"), (read["Coordination:SessionTimeout"], read["List:0"], read["Coordination:SharedServicesPath"]));
     }
 
     [Fact]
@@ -156,15 +158,26 @@ public sealed class ApplicationTests
     [Theory]
     [InlineData("config set Password changed")]
     [InlineData("config rm Password")]
-    public async Task Adoption_leaves_no_old_value_readable_outside_the_root(string change)
+    public async Task Adoption_moves_the_configuration_history_into_the_root(string change)
     {
         await using SecuredServer server = await StartAsync();
-        await server.SucceedAsync("create -p /:config-history/%2Fshop%2Fconfig", "config set Password secret --root /shop/config");
-        Assert.NotEmpty((await server.SucceedAsync($"{change} --root /shop/config", $"find /:config-history --name 0 {AsApp}")).Lines);
+        await server.SucceedAsync("config set Password secret --root /shop/config", $"{change} --root /shop/config");
+
+        // Release 0.2.0 kept this history under /.
+        await server.SucceedAsync(
+            "export /shop/:config-history/%2Fconfig --output history.json", "rm -r /shop/:config-history --yes",
+            "import history.json --to /:config-history/%2Fshop%2Fconfig");
+        Assert.Contains((await server.SucceedAsync("find /:config-history --name *")).Lines, IsOldValue);
 
         await server.SucceedAsync("app add shop --root /shop --yes");
 
-        Assert.Empty((await server.RunAsync($"find /:config-history --name 0 {AsApp}")).Lines);
+        Assert.DoesNotContain((await server.SucceedAsync("find /:config-history --name *")).Lines, IsOldValue);
+
+        // The import gave the revisions new zxids, so the rollback needs --force.
+        await server.SucceedAsync("config rollback 1 --force --context ensemble/apps/shop/context.json");
+        Assert.Equal("secret", (await server.SucceedAsync("get /shop/config/Password")).Output);
+
+        static bool IsOldValue(string path) => path.Split('/') is ["", ":config-history", _, _, _];
     }
 
     [Fact]

@@ -16,14 +16,16 @@ public sealed class CertificateTests
         await Task.WhenAll(server.SucceedAsync("cert issue ann --full"), server.SucceedAsync("app add shop"));
         await server.SucceedAsync("app add billing");
 
-        await server.SucceedAsync($"create /a --app orders {AsAnn}", $"create /a --app shop {AsAnn}", $"create /a --app billing --acl auth::cdrwa {AsAnn}");
+        await server.SucceedAsync(
+            $"create /a --app orders {AsAnn}", $"create /a --app shop {AsAnn}", $"create /a --app billing --acl auth::cdrwa {AsAnn}");
         await server.DenyAsync($"create /apps/new {AsAnn}", $"quota rm /apps/orders {AsAnn}");
 
         await server.ExpectAsync("cert issue ann --read-only", ExitCodes.Declined, "already exists");
         await server.SucceedAsync("cert issue ann --read-only --yes", $"tree / {AsAnn}", $"app list {AsAnn}", $"cert list {AsAnn}");
         await server.DenyAsync($"set /a 1 --app orders {AsAnn}", $"set /a 1 --app billing {AsAnn}", $"create /a {AsAnn}");
 
-        Assert.DoesNotContain("ann", (await server.SucceedAsync("cert revoke ann --yes", "cert revoke ann", "acl /apps/orders")).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "ann", (await server.SucceedAsync("cert revoke ann --yes", "cert revoke ann", "acl /apps/orders")).Output, StringComparison.Ordinal);
         Assert.False(await server.AcceptsAsync("ensemble/people/ann/ann.pem"));
     }
 
