@@ -5,6 +5,9 @@ namespace Coordination.Recipes;
 internal sealed class ConfigurationVerdict(
     ILiveOptions[] options, IConfigurationCheck[] checks, KnownViolations known, Func<IEnumerable<CoordinationConfigurationProvider>> providers)
 {
+    /// <summary>Canceled once the host has started.</summary>
+    public CancellationToken Started { get; init; }
+
     /// <summary>Returns why live options cannot be created, which keeps a host from starting, or null.</summary>
     public (Exception Error, string Rejection)? StartupError()
     {
@@ -27,6 +30,11 @@ internal sealed class ConfigurationVerdict(
     public bool Approves(CoordinationConfigurationProvider provider)
     {
         known.KeepOnly(Violations());
+
+        // ValidateOnStart may yet stop the host because of a stored value.
+        bool breaksOptions = Tolerated().Any(violation => violation.Error is not null && Supplies(provider.Values, violation));
+        if (breaksOptions && !Started.IsCancellationRequested)
+            return false;
         return !Rejections().Any() && !HasListenerFailed(provider);
     }
 

@@ -170,6 +170,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         services.GetRequiredService<KnownViolations>().StartWith(verdict.Violations());
         _verdict = verdict;
+        verdict.Started.Register(OnChanged);
     }
 
     /// <summary>Call it only after the first load, because the setup code of options may read the configuration.</summary>
@@ -177,7 +178,10 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         [.. services.GetServices<ILiveOptions>()],
         [.. services.GetServices<IConfigurationCheck>()],
         services.GetRequiredService<KnownViolations>(),
-        () => Providers);
+        () => Providers)
+    {
+        Started = services.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? default,
+    };
 
     private void OnChanged()
     {

@@ -47,6 +47,18 @@ public sealed class StartingValuesTests : HostFixture
         }
     }
 
+    [Fact]
+    public async Task Stored_value_that_breaks_options_is_saved_only_if_the_host_starts_with_it()
+    {
+        await WriteAsync("/config", Json("fatal ok"));
+        using IHost host = Build();
+        Assert.False(File.Exists(Fallback));
+
+        await host.StartAsync();
+
+        await UntilAsync(() => File.Exists(Fallback), "the values are saved");
+    }
+
     private static string Json(string values) => $$"""{"a":"{{values.Split(' ')[0]}}","b":"{{values.Split(' ')[1]}}"}""";
 
     private async Task<RolloutState> SettledAsync() =>
