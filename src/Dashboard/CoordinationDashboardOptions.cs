@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 
@@ -75,8 +76,11 @@ public sealed class CoordinationDashboardOptions
     /// <summary>How long scans and cached reads are kept after a viewer last requested them.</summary>
     internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>The most znodes that the search for services outside <see cref="ServicesPath"/> visits in one pass.</summary>
+    /// <summary>The most znodes that a search for chroots, or for services outside <see cref="ServicesPath"/>, visits in one pass.</summary>
     internal int ServiceSearchLimit { get; set; } = 100_000;
+
+    /// <summary>A client without a chroot that reads the shared services, for a host whose own client is not configured for them.</summary>
+    internal ICoordinationClient? SharedServicesClient { get; set; }
 
     internal string? Violation() => TokenViolation() ?? (
         from path in (string[])[ConfigurationPath, ServicesPath, JobsPath, .. ElectionPaths]

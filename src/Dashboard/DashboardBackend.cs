@@ -27,24 +27,27 @@ internal sealed class DashboardBackend
         _reads = new(_work, MaxViews);
 
         var reader = new ZnodeReader(Client, limits.MaxReplySize);
-        var scans = new RecipeScans(reader, _work, options);
+        var sharedReader = new ZnodeReader(Client.SharedServices?.Client ?? options.SharedServicesClient ?? Client, limits.MaxReplySize);
+        var applications = new ApplicationScans(reader, _work, options);
+        var inheritance = new InheritanceStatus(Client);
+        var scans = new RecipeScans(reader, (sharedReader, Client.SharedServices?.Path ?? ApplicationRegistry.ServicesPath), _work, options);
         var recipes = new RecipeViews(scans);
-        var searches = new SearchViews(reader, _work, options.ConfigurationPath);
-        var znodes = new ZnodeViews(reader, _work);
+        var searches = new SearchViews(reader, _work, applications, options.ConfigurationPath);
+        var znodes = new ZnodeViews(reader, inheritance, _work);
         var history = new HistoryViews(Client, options.ConfigurationPath);
-        var jobs = new ScheduledJobManager(Client, options.JobsPath);
-        var overview = new OverviewView(Client, new(Client, scans, jobs, _work), _work);
+        var overview = new OverviewView(Client, new(Client, scans, applications, inheritance, _work), _work);
         Editor = new(Client, options.ConfigurationPath, options.Validate, logger, _reads.Clear);
-        Jobs = new(jobs, logger, _reads.Clear);
+        Jobs = new(Client, options.JobsPath, logger, _reads.Clear);
         Releases = new(reader, scans.IsElection, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)
         {
-            ["overview"] = (_, _) => overview.ReadAsync(),
+            ["overview"] = (request, _) => overview.ReadAsync(request.App),
+            ["applications"] = (_, token) => applications.ListAsync(token),
             ["locks"] = (request, token) => recipes.QueuesAsync(request, elections: false, token),
             ["elections"] = (request, token) => recipes.QueuesAsync(request, elections: true, token),
             ["services"] = recipes.ServicesAsync,
             ["configuration"] = searches.ConfigurationAsync,
-            ["jobs"] = new JobViews(jobs).JobsAsync,
+            ["jobs"] = new JobViews(applications, options.JobsPath).JobsAsync,
             ["history"] = history.HistoryAsync,
             ["revision"] = history.RevisionAsync,
             ["search"] = searches.SearchAsync,

@@ -1,5 +1,8 @@
 using System.CommandLine;
+using Coordination.Cli.Znodes;
 using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Ensembles;
 
@@ -8,7 +11,7 @@ internal sealed class DoctorCommand : CliCommand
     private readonly Option<bool> _strict = new("--strict") { Description = "Also fail on warnings." };
     private readonly Option<int> _maxZnodes = new("--max-znodes")
     {
-        Description = "How many znodes to check for size. 0 skips that check.",
+        Description = "How many znodes to check in each application, and outside them. 0 checks only their roots.",
         HelpName = "count",
         DefaultValueFactory = static _ => 100_000,
     };
@@ -22,7 +25,8 @@ internal sealed class DoctorCommand : CliCommand
     }
 
     public override string Remarks =>
-        "The command changes nothing and ignores a chroot. The exit code is 27 after an error, and 20 if no server answers.";
+        "The command changes nothing, and checks every application that you may read. "
+        + "The exit code is 27 after an error, and 20 if no server answers.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -34,7 +38,8 @@ internal sealed class DoctorCommand : CliCommand
         int errors = findings.Count(static finding => finding.Severity == Severity.Error);
         int warnings = findings.Count(static finding => finding.Severity == Severity.Warning);
         string summary = $"Checked {Formats.Count(status.Servers.Count, "server")}: "
-            + $"{Formats.Count(errors, "error")}, {Formats.Count(warnings, "warning")}.";
+            + $"{Formats.Count(errors, "error")}, {Formats.Count(warnings, "warning")}."
+            + (found.Exists(static finding => finding.Check == "skipped") ? " The check is incomplete: see the notes." : "");
         call.Output.Result(
             new { Errors = errors, Warnings = warnings, Findings = findings },
             findings.SelectMany(static finding =>
@@ -73,8 +78,7 @@ internal sealed class DoctorCommand : CliCommand
         {
             await client.ConnectAsync(cancellationToken);
             findings.AddRange(await SecurityChecks.RootAclAsync(client, options, status, cancellationToken));
-            findings.AddRange(await ZnodeChecks.RunAsync(client, call.Get(_maxZnodes), progress, cancellationToken));
-            findings.AddRange(await UsageChecks.QuotasAsync(client, status, cancellationToken));
+            await ExamineZnodesAsync(call, client, status, findings, progress, cancellationToken);
             if (call.Get(_maxZnodes) > 0 && findings.Exists(static finding => finding.Check == "memory"))
                 findings.Add(await UsageChecks.LargestSubtreesAsync(client, call.Get(_maxZnodes), progress, cancellationToken));
         }
@@ -87,5 +91,32 @@ internal sealed class DoctorCommand : CliCommand
         }
 
         return (status, findings);
+    }
+
+    /// <summary>Adds each finding as it is made, so that a lost connection does not discard the earlier ones.</summary>
+    private async Task ExamineZnodesAsync(
+        Invocation call, CoordinationClient client, EnsembleStatus status, List<Finding> findings, ProgressLine progress,
+        CancellationToken cancellationToken)
+    {
+        await client.SyncAsync(ZnodePath.Root, cancellationToken);
+        ZnodePath chroot = call.ResolvePath((await call.Connection.GetSettingsAsync(cancellationToken)).ToServerPath(ZnodePath.Root));
+        ApplicationSurvey registry = await ApplicationSurvey.ReadAsync(client, cancellationToken);
+        var protection = new ProtectionChecks(client, status, registry);
+        var walk = new WalkOptions
+        {
+            AllowUnreadable = true,
+            ReadAcl = !protection.AllInherit,
+            MaxZnodes = call.Get(_maxZnodes),
+            MaxChildren = ZnodeChecks.ManyChildren - 1,
+        };
+        var tree = new TreeSurvey(client);
+        await tree.WalkAsync([chroot, .. registry.GetRootsUnder(ZnodePath.Root)], walk, progress, cancellationToken);
+        findings.AddRange([.. protection.Inheritance(tree.OpenUnderProtected), .. tree.Gaps()]);
+        if (walk.MaxZnodes > 0)
+            findings.AddRange(ZnodeChecks.Run(tree.Large));
+        findings.AddRange(await protection.RootsAsync(cancellationToken));
+        findings.AddRange(await LedgerChecks.RunAsync(client, status, cancellationToken));
+        findings.AddRange(await ApplicationChecks.RunAsync(client, tree.Map, cancellationToken));
+        findings.AddRange(await UsageChecks.QuotasAsync(client, status, protection, cancellationToken));
     }
 }

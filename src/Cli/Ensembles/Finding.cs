@@ -13,4 +13,8 @@ internal enum Severity
 }
 
 /// <summary>One result of <c>doctor</c>.</summary>
-internal sealed record Finding(Severity Severity, string Check, string Message, string Advice);
+internal sealed record Finding(Severity Severity, string Check, string Message, string Advice)
+{
+    /// <summary>All affected znodes, for a check whose message names only the first few.</summary>
+    public IReadOnlyList<string> Paths { get; init; } = [];
+}

@@ -81,7 +81,7 @@ internal static class SecurityChecks
             ? [new(Severity.Warning, "root-acl", "Any client can change / without authenticating, and so create or delete top-level znodes.",
                 "Set up a superuser, then restrict the ACL of / with 'coordination acl', or require client certificates.")]
             : [new(Severity.Note, "root-acl", "Clients must authenticate, and each one that does can change /.",
-                "To keep applications apart, give / and their znodes ACLs with 'coordination acl'.")];
+                "To keep applications apart, add each with 'coordination app add', or set ACLs with 'coordination acl'.")];
     }
 
     private static DateTimeOffset ExpiryOf(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());

@@ -18,7 +18,8 @@ internal static class UsageChecks
             ? string.Join(", ", servers.Select(static server => server.Address))
             : null;
 
-    public static async Task<List<Finding>> QuotasAsync(ICoordinationClient client, EnsembleStatus status, CancellationToken cancellationToken)
+    public static async Task<List<Finding>> QuotasAsync(
+        ICoordinationClient client, EnsembleStatus status, ProtectionChecks protection, CancellationToken cancellationToken)
     {
         List<StoredQuota> quotas;
         try
@@ -35,7 +36,7 @@ internal static class UsageChecks
             quotas.FindAll(condition) is [_, ..] found ? ZnodeOptions.Some([.. found.Select(static quota => quota.Path.Value)]) : null;
         static bool IsNear(QuotaLimit limit) => limit.Used > 0 && limit.Used >= 0.8 * limit.Limit;
 
-        List<Finding> findings = [];
+        List<Finding> findings = [.. await protection.QuotasAsync(quotas, cancellationToken)];
         if (Paths(static quota => quota.IsHard) is { } hard && NotEnforcing(status) is { } servers)
         {
             findings.Add(new(Severity.Warning, "quota", $"Hard quotas are not enforced on {servers}: {hard}.",

@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Claims;
 using System.Security.Cryptography;
 using Coordination.Client;
 using Coordination.Dashboard;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -57,7 +59,12 @@ internal sealed class UiCommand : CliCommand
 
         string? token = call.Get(_noToken) ? null : RandomNumberGenerator.GetHexString(32, lowercase: true);
         Action<CoordinationDashboardOptions> configure = ReadOptions(call, token);
-        await using WebApplication app = Build(await call.ConnectAsync(cancellationToken), port, call.Output);
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        CoordinationClient withoutChroot = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
+        configure += options => options.SharedServicesClient = withoutChroot;
+        await using WebApplication app = Build(client, port, call.Output);
+        if (call.Get(_allowWrites))
+            SignIn(app, await ConfigurationWriter.GetDefaultAuthorAsync(client, cancellationToken));
         app.MapCoordinationDashboard("/", configure);
         try
         {
@@ -81,6 +88,13 @@ internal sealed class UiCommand : CliCommand
 
     private static Option<string> PathOption(string name, string description, string defaultPath) =>
         new(name) { Description = description, HelpName = "path", DefaultValueFactory = _ => defaultPath };
+
+    /// <summary>Attributes every change to the user of the tool, whose credentials make it. This grants no access.</summary>
+    private static void SignIn(WebApplication app, string author) => app.Use((context, next) =>
+    {
+        context.User = new(new ClaimsIdentity([new(ClaimTypes.Name, author)]));
+        return next(context);
+    });
 
     /// <summary>Uses an empty builder, so that no settings file or <c>ASPNETCORE_</c> variable can add a public address.</summary>
     private static WebApplication Build(ICoordinationClient client, int port, Output output)

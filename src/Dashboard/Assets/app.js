@@ -1,5 +1,6 @@
 // Shows the view that the URL names, and refreshes it every second while the tab is visible.
 import { read } from './api.js';
+import { refreshApplications, showApplications } from './applications.js';
 import { configuration } from './configuration.js';
 import { h, hasSelection, update } from './dom.js';
 import { ensemble } from './ensemble.js';
@@ -9,7 +10,7 @@ import { jobs } from './jobs.js';
 import { elections, locks } from './locks.js';
 import { login } from './login.js';
 import { overview } from './overview.js';
-import { current } from './route.js';
+import { current, link } from './route.js';
 import { services } from './services.js';
 import { takeToken } from './token.js';
 import { badge, button, empty } from './widgets.js';
@@ -40,14 +41,16 @@ function navigate() {
     if (next !== place) {
         heading.replaceChildren(...view.heading());
         content.replaceChildren(h('p', { class: 'busy', key: 'loading' }, 'Loading'));
-        if (place && !document.activeElement.closest('#top')) main.focus({ preventScroll: true });
+        if (place && !document.activeElement.closest('#top, #scope')) main.focus({ preventScroll: true });
         scrollTo(0, 0);
         place = next;
     }
     const filter = main.querySelector('.filter');
     if (filter && filter !== document.activeElement) filter.value = parameters.filter ?? '';
+    showApplications(view.tab ?? name);
+    for (const anchor of document.querySelectorAll('#top a')) anchor.setAttribute('href', link(anchor.hash.slice(2).split('?')[0]));
     for (const tab of document.querySelectorAll('#top nav a')) {
-        tab.ariaCurrent = tab.hash === `#/${view.tab ?? name}` ? 'page' : null;
+        tab.ariaCurrent = tab.hash === link(view.tab ?? name) ? 'page' : null;
         if (tab.ariaCurrent) document.title = `${tab.textContent} · Coordination`;
     }
     refresh();
@@ -63,6 +66,7 @@ async function refresh() {
     if (isSignedOut) return showLogin(outcome.message);
     failure = outcome instanceof Error ? outcome.message : null;
     if (!failure) reply = outcome;
+    if (!failure) refreshApplications();
     const isLoading = !failure && reply.connected && !reply.error && (!reply.data || reply.data.scan?.isComplete === false);
     if (!document.hidden && !isPaused) timer = setTimeout(refresh, isLoading ? loadingInterval : interval);
     if (!failure) show();
@@ -134,7 +138,7 @@ addEventListener('written', () => {
 document.addEventListener('visibilitychange', () => document.hidden || isPaused || refresh());
 document.addEventListener('selectionchange', showStatus);
 document.addEventListener('keydown', event => {
-    if (event.key !== '/' || event.ctrlKey || event.metaKey || event.target.closest('input, textarea, dialog')) return;
+    if (event.key !== '/' || event.ctrlKey || event.metaKey || event.target.closest('input, select, textarea, dialog')) return;
     event.preventDefault();
     heading.querySelector('input')?.focus();
 });

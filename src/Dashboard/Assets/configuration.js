@@ -1,11 +1,12 @@
+import { applications } from './applications.js';
 import { h } from './dom.js';
 import { create, edit, reveal } from './editor.js';
 import { age, size, text } from './format.js';
 import { counts, instances } from './rollout.js';
 import { link } from './route.js';
-import { badge, breadcrumbs, button, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+import { badge, breadcrumbs, button, filter, muted, nothing, pager, summary, table, title } from './widgets.js';
 
-export const configuration = () => ({
+export const configuration = ({ app, path }) => ({
     source: 'configuration',
     heading: () => title('Configuration', 'The values that your applications load. A saved change reaches them at once.', filter('Filter keys')),
     render: (data, { canWrite }) => [
@@ -14,13 +15,16 @@ export const configuration = () => ({
             h('div', { class: 'tools' },
                 h('a', { class: 'button', href: link('history', { path: data.path }) }, 'History'),
                 canWrite && button('Add key', () => create(data.path, true)))),
+        !app && !path && applications().length > 0 && h('nav', { class: 'chips', key: 'applications', 'aria-label': 'Other configurations' },
+            muted('Each application has its own:'),
+            applications().map(item => h('a', { key: item.root, href: link('configuration', { app: item.root }) }, text(item.name, 40)))),
         data.roots.length > 0 && h('div', { class: 'card roots', key: 'roots' }, data.roots.map(root)),
         data.sections.length > 0 && h('nav', { class: 'chips', key: 'sections', 'aria-label': 'Sections' }, data.sections.map(path =>
             h('a', { key: path, href: link('configuration', { path }) }, text(path.slice(path.lastIndexOf('/') + 1), 40)))),
         summary(data.keys.total, 'key', data.scan),
         data.keys.total > 0
             ? h('div', { class: 'card', key: 'keys' }, keys(data, canWrite))
-            : data.scan.isComplete && empty('No keys', 'Nothing under ', h('code', null, text(data.path)), ' matches.'),
+            : nothing(data.scan, 'No keys', 'Nothing under ', h('code', null, text(data.path)), ' matches.'),
         pager(data.keys),
     ],
 });

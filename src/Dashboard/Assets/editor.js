@@ -20,15 +20,27 @@ export function openDialog(title, path, ...content) {
 }
 
 /** Closes the dialog of a write. A rejection or a warning stays on the screen until the viewer closes it. */
-export function finish(dialog, message, { root, rollout, warning }) {
+export function finish(dialog, message, { root, revision, rollout, warning }) {
     dialog.close();
     toast(rollout ? `${message} ${outcome(rollout)}` : message);
     dispatchEvent(new Event('written'));
     if (!warning && !(rollout && needsAttention(rollout))) return;
     const close = () => report.close();
-    const report = openDialog('Changed', root,
-        rollout && [h('p', null, outcome(rollout)), instances(rollout)], warning && note('warn', warning),
-        h('footer', null, h('a', { class: 'button', href: link('history', { path: root }), onclick: close }, 'History'), button('Close', close)));
+    const notes = h('div', { role: 'alert' });
+    const undo = event => {
+        event.target.disabled = true;
+
+        // Without its revision, the undo is not offered for undoing in turn.
+        write('undo', { path: root, revision }).then(reply => finish(report, 'Undone.', { ...reply, revision: null }), error => {
+            event.target.disabled = false;
+            update(notes, note('bad', error.message));
+        });
+    };
+    const isRejected = rollout?.rejected > 0;
+    const report = openDialog(isRejected ? 'Rejected change to' : 'Changed', root,
+        rollout && [h('p', null, outcome(rollout)), instances(rollout)], warning && note('warn', warning), notes,
+        h('footer', null, h('a', { class: 'button', href: link('history', { path: root }), onclick: close }, 'History'), button('Close', close),
+            revision != null && button('Undo', undo, isRejected ? 'primary' : '')));
 }
 
 /** Shows a dialog whose button sends one write. Without an action, it can only be closed. */

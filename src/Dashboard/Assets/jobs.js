@@ -1,9 +1,10 @@
 import { write } from './api.js';
+import { ownerOf } from './applications.js';
 import { h } from './dom.js';
 import { note, openDialog } from './editor.js';
 import { age, count, duration, text } from './format.js';
 import { link } from './route.js';
-import { badge, button, empty, filter, muted, pager, summary, table, title, toast } from './widgets.js';
+import { badge, button, filter, muted, nothing, pager, processLabel, summary, table, title, toast } from './widgets.js';
 
 const tones = { Running: 'info', Succeeded: 'good', Failed: 'bad', Abandoned: 'bad', Interrupted: 'warn', Lost: 'warn' };
 
@@ -12,19 +13,21 @@ export const jobs = ({ item }) => ({
     heading: () => item
         ? title(text(item), 'The last ten attempts of this job.')
         : title('Jobs', 'Scheduled jobs with their last and next run.', filter('Filter jobs')),
-    render: ({ root, list }, { canWrite, now }) => [
-        !item && summary(list.total, 'job'),
+    render: ({ root, scan, problem, list }, { canWrite, now }) => [
+        !item && summary(list.total, 'job', scan),
+        problem && note('warn', problem),
         list.total === 0
-            && empty('No jobs found', 'A job appears here once an application has registered it under ', h('code', null, text(root)), '.'),
-        h('div', { class: 'stack', key: 'jobs' }, list.items.map(job => card(job, canWrite, now))),
+            && nothing(scan, 'No jobs found', 'A job appears here once an application has registered it under ', h('code', null, text(root)), '.'),
+        h('div', { class: 'stack', key: 'jobs' }, list.items.map(job => card(job, root, canWrite, now))),
         pager(list),
     ],
 });
 
-function card(job, canWrite, now) {
+function card(job, root, canWrite, now) {
     return h('section', { class: 'card', key: job.path },
         h('header', null,
-            h('h2', null, h('a', { href: link('jobs', { item: job.name }) }, text(job.name))),
+            h('h2', null, h('a', { href: link('jobs', { item: job.name, path: job.path }) }, text(job.name)),
+                job.path !== `${root}/${job.name}` && [' ', muted(text(ownerOf(job.path) ?? job.path))]),
             !job.problem && h('div', { class: 'tools' },
                 job.isPaused && badge('Paused', 'warn'),
                 job.isTriggered && badge('Triggered', 'info'),
@@ -44,8 +47,8 @@ const runs = job => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance
         cells: [
             [time(run.scheduled), run.isManual && muted(' manual')],
             [badge(run.outcome, `dot ${tones[run.outcome]}`), run.attempt > 1 && muted(` attempt ${run.attempt}`),
-                run.hasError && h('div', null, run.error == null ? h('a', { href: link('jobs', { item: job.name }) }, 'Show the error') : text(run.error, 400))],
-            text(run.instance),
+                run.hasError && h('div', null, run.error == null ? h('a', { href: link('jobs', { item: job.name, path: job.path }) }, 'Show the error') : text(run.error, 400))],
+            processLabel({ identity: run.instance }),
             age(run.started, ' ago'),
             run.duration == null ? '–' : run.duration < 1000 ? `${Math.round(run.duration)} ms` : duration(run.duration),
         ],
@@ -72,7 +75,7 @@ function confirmRun(job) {
         send('trigger', job, 'Run requested.').then(() => dialog.close(), error => notes.replaceChildren(note('bad', error.message)));
     };
     const cancel = button('Cancel', () => dialog.close());
-    const dialog = openDialog('Run', job.name, h('p', null, 'This starts one extra run. The schedule does not change.'), notes,
+    const dialog = openDialog('Run', ownerOf(job.path) ? job.path : job.name, h('p', null, 'This starts one extra run. The schedule does not change.'), notes,
         h('footer', null, cancel, button('Run job', run, 'danger')));
     cancel.focus();
 }

@@ -2,7 +2,7 @@ import { h } from './dom.js';
 import { confirm, note } from './editor.js';
 import { age, number, text } from './format.js';
 import { amended, link } from './route.js';
-import { badge, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
 
 const kinds = { Mutex: 'mutex', ReaderWriterLock: 'reader-writer', Semaphore: 'semaphore', Election: 'latch' };
 const namings = { Kazoo: 'kazoo', Medallion: 'DistributedLock' };
@@ -28,7 +28,7 @@ const view = words => ({ path, sort }) => ({
         h('div', { class: 'bar', key: 'bar' }, summary(list.total, path ? words.member : words.noun, scan), !path && orders(sort)),
         list.total > 0
             ? h('div', { class: 'card', key: 'list' }, (path ? queue : overview)(list, words, canWrite && words === lockWords))
-            : scan.isComplete && empty(path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
+            : nothing(scan, path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
         pager(list),
     ],
 });
@@ -40,18 +40,13 @@ const orders = current => h('nav', { class: 'chips', key: 'orders', 'aria-label'
     [['Path', undefined], ['Most waiters', 'waiters'], ['Oldest', 'age']].map(([label, sort]) =>
         h('a', { href: amended({ sort, page: null }), 'aria-current': sort === current && 'true' }, label)));
 
-function identity({ application, identity, session }) {
-    if (application) return [text(application, 80), ' ', muted(text(identity, 80))];
-    return identity ? text(identity, 80) : muted(session ? `session ${session}` : 'unknown');
-}
-
 const asked = contender => contender.isAsked && [' ', badge('asked to release', 'warn')];
 
 const ask = holder => holder.canAsk && h('button', {
     type: 'button',
     key: holder.path,
     onclick: () => confirm('Ask to release', holder.path.slice(0, holder.path.lastIndexOf('/')) || '/', [
-        h('p', null, 'This asks ', identity(holder), ' to release the lock.'),
+        h('p', null, 'This asks ', processLabel(holder), ' to release the lock.'),
         note('info', 'The holder decides. It keeps the lock if its code does not handle release requests.'),
     ], { label: 'Send request', name: 'release', body: { path: holder.path, created: holder.token }, done: 'Request sent.' }),
 }, 'Ask to release');
@@ -79,12 +74,12 @@ function overview(list, words, canAsk) {
             key: `${item.kind} ${item.naming} ${item.path}`,
             cells: [
                 [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, text(item.path)), labels(item, words)],
-                [lines(item.holders, holder => h('span', { class: 'holder' }, identity(holder), mode(holder), asked(holder))), more(item.holderCount, item.holders)],
+                [lines(item.holders, holder => h('span', { class: 'holder' }, processLabel(holder), mode(holder), asked(holder))), more(item.holderCount, item.holders)],
                 lines(item.holders, holder => age(holder.since)),
                 lines(item.holders, token),
                 item.waiterCount === 0
                     ? muted('None')
-                    : [lines(item.waiters, waiter => h('span', { class: 'waiter' }, identity(waiter), mode(waiter))), more(item.waiterCount, item.waiters)],
+                    : [lines(item.waiters, waiter => h('span', { class: 'waiter' }, processLabel(waiter), mode(waiter))), more(item.waiterCount, item.waiters)],
                 ...canAsk ? [item.holderCount === 1 ? ask(item.holders[0]) : item.holders.some(holder => holder.canAsk)
                     && h('a', { href: link(words.page, { path: item.path }) }, 'Choose a holder')] : [],
             ],
@@ -98,7 +93,7 @@ function queue(list, words, canAsk) {
         key: contender.path,
         cells: [
             [muted(`${number((list.page - 1) * list.pageSize + i + 1)}. `),
-                h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, identity(contender))],
+                h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, processLabel(contender))],
             [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared'), asked(contender)],
             age(contender.since),
             token(contender),

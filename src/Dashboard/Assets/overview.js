@@ -1,3 +1,4 @@
+import { ownerOf } from './applications.js';
 import { h } from './dom.js';
 import { age, count, number, text } from './format.js';
 import { link } from './route.js';
@@ -29,12 +30,14 @@ const toneOf = found => found.some(problem => problem.isSevere) ? 'bad' : 'warn'
 function verdict(areas, total) {
     const [label, tone] = total > 0 ? [`${count(total, 'problem')} found`, toneOf(areas.flatMap(area => area.problems))]
         : !areas.every(area => area.isChecked) ? ['Not everything has been checked', '']
-        : [areas.some(area => area.note) ? 'No problems found in the znodes that could be checked' : 'No problems found', 'good'];
+        : areas.some(area => area.note) ? ['Some znodes could not be checked', 'warn']
+        : ['No problems found', 'good'];
     return h('p', { class: `note dot verdict ${tone}`, key: 'verdict', role: 'status' }, label);
 }
 
 function tile(area, connected) {
     const [label, tone] = area.total > 0 ? [count(area.total, 'problem'), toneOf(area.problems)]
+        : area.isChecked && area.note ? ['Partly checked', 'warn']
         : area.isChecked ? ['OK', 'good']
         : area.error || !connected ? ['Not checked', 'warn'] : ['Checking', ''];
     return h('section', { class: 'card tile', key: area.name },
@@ -48,7 +51,8 @@ const problems = areas => table('Problems', [['Subject', 'w30'], ['Area', 'w15']
     areas.flatMap(area => area.problems.map(problem => ({ area, ...problem }))).sort((a, b) => b.isSevere - a.isSevere).map(problem => ({
         key: JSON.stringify([problem.area.name, problem.path, problem.subject]),
         cells: [
-            h('a', { class: 'name', href: link(problem.area.name, { path: problem.path, item: problem.item }) }, text(problem.subject)),
+            [h('a', { class: 'name', href: link(problem.area.name, { path: problem.path, item: problem.item }) }, text(problem.subject)),
+                ownerOf(problem.path) && h('div', null, muted(text(ownerOf(problem.path))))],
             badge(names[problem.area.name], `dot ${toneOf([problem])}`),
             text(problem.text, 500),
             age(problem.since),

@@ -1,27 +1,34 @@
 import { h } from './dom.js';
-import { text } from './format.js';
-import { badge, muted } from './widgets.js';
+import { count, text } from './format.js';
+import { badge, muted, processLabel } from './widgets.js';
 
 const states = [['applied', 'good'], ['rejected', 'bad'], ['unknown', 'warn']];
 
-export const needsAttention = status => Boolean(status.problem) || status.rejected + status.unknown > 0;
+export const needsAttention = status => Boolean(status.problem) || status.rejected + status.unknown + status.warningCount > 0;
 
 /** Says in one sentence what the running instances did with a configuration. */
 export function outcome(status) {
     if (status.problem) return 'The rollout is unknown.';
     const counts = states.filter(([state]) => status[state] > 0).map(([state]) => `${status[state]} ${state}`);
+    if (status.warningCount > 0) counts.push(count(status.warningCount, 'warning'));
     return counts.length > 0 ? `${counts.join(', ')}.` : 'No running instance reports for this configuration.';
 }
 
 export const counts = status => states.filter(([state]) => status[state] > 0).map(([state, tone]) => badge(`${status[state]} ${state}`, tone));
 
-/** Lists the instances that have not applied a configuration. */
+/** Lists the instances that have not applied a configuration, and the warnings of all instances. */
 export function instances(status) {
     const more = status.rejected + status.unknown - status.instances.length;
     return [
         status.problem && h('p', { class: 'note warn' }, text(status.problem, 1000)),
         status.instances.map(instance => h('p', { class: `note ${instance.state === 'rejected' ? 'bad' : 'warn'}` },
-            text(instance.application), ' on ', text(instance.host), ` (${instance.state}): `, text(instance.reason ?? '', 500))),
+            processLabel(instance), ` (${instance.state}): `, text(instance.reason ?? '', 500))),
         more > 0 && h('p', null, muted(`And ${more} more.`)),
+        status.rejected > 0 && h('p', { class: 'consequence' }, 'The rejected values are still stored. Running instances keep their last valid options, '
+            + 'but a new instance without a valid fallback file may fail to start.'),
+        status.warnings.map(warning => h('p', { class: 'note warn' },
+            processLabel(warning), warning.others > 0 && ` and ${count(warning.others, 'other')}`, ': ',
+            !warning.message.includes(warning.key) && [h('code', null, text(warning.key)), ' '], text(warning.message, 500))),
+        status.warningCount > status.warnings.length && h('p', null, muted(`And ${count(status.warningCount - status.warnings.length, 'more warning')}.`)),
     ];
 }

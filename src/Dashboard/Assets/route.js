@@ -5,8 +5,10 @@ export function current() {
     return { page, parameters: Object.fromEntries(new URLSearchParams(query)) };
 }
 
+/** A link to a page. It keeps the selected application, unless the parameters name another. */
 export function link(page, parameters = {}) {
-    const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value)).toString().replaceAll('%2F', '/');
+    const all = { app: current().parameters.app, ...parameters };
+    const query = new URLSearchParams(Object.entries(all).filter(([, value]) => value)).toString().replaceAll('%2F', '/');
     return `#/${page}${query && '?'}${query}`;
 }
 

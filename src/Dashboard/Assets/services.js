@@ -1,7 +1,7 @@
 import { h } from './dom.js';
 import { age, number, text } from './format.js';
 import { link } from './route.js';
-import { badge, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
 
 export const services = ({ path }) => ({
     source: 'services',
@@ -12,7 +12,7 @@ export const services = ({ path }) => ({
         summary(list.total, path ? 'instance' : 'service', scan),
         searchStopped && h('p', { class: 'muted', key: 'stopped' },
             'The tree is too large to search completely. Services outside ', h('code', null, text(root)), ' may be missing.'),
-        list.total === 0 && scan.isComplete && empty('No services found', 'A service appears here while it has a registered instance.'),
+        list.total === 0 && nothing(scan, 'No services found', 'A service appears here while it has a registered instance.'),
         path
             ? list.total > 0 && h('div', { class: 'card', key: 'instances' }, instances(list.items))
             : h('div', { class: 'stack', key: 'services' }, list.items.map(item => service(item, root))),
@@ -21,7 +21,7 @@ export const services = ({ path }) => ({
 });
 
 function service(item, root) {
-    const place = item.path !== `${root}/${item.name}` && muted(text(item.path));
+    const place = item.isShared ? badge('Shared with all applications', 'info') : item.path !== `${root}/${item.name}` && muted(text(item.path));
     const tone = item.available === item.total ? 'good' : item.available > 0 ? 'warn' : 'bad';
     return h('section', { class: 'card', key: item.path },
         h('header', null, h('h2', null, text(item.name)), place,
@@ -37,10 +37,18 @@ function endpoints({ address, port, sslPort }) {
     return port == null && sslPort == null ? line(host || '–') : [port != null && line(`${host}:${port}`), sslPort != null && line(`${host}:${sslPort}`, ' TLS')];
 }
 
+function name({ id, process, path, isBrowsable }) {
+    const label = process ? processLabel({ identity: process }) : text(id);
+    return [
+        isBrowsable ? h('a', { class: 'name', href: link('znodes', { path }) }, label) : h('span', { class: 'name' }, label),
+        process && h('div', null, muted(text(id))),
+    ];
+}
+
 const instances = items => table('Instances', [['Instance', 'w35'], ['Address'], ['State', 'w20'], ['Registered', 'number w15']], items.map(item => ({
     key: item.path,
     cells: [
-        h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.id)),
+        name(item),
         endpoints(item),
         [item.isAvailable ? badge('Available', 'dot good') : badge('Out of service', 'dot warn'), !item.isEphemeral && muted(' static')],
         age(item.since, ' ago'),

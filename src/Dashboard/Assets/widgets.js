@@ -8,6 +8,16 @@ export const muted = (...content) => h('span', { class: 'muted' }, content);
 
 export const empty = (title, ...hint) => h('div', { class: 'card empty', key: 'empty' }, h('strong', null, title), h('p', null, hint));
 
+/** The empty state of a finished scan. It does not claim that nothing exists if the scan left something out. */
+export const nothing = (scan, title, ...hint) =>
+    scan.isComplete && empty(scan.skipped > 0 || scan.isTruncated ? `${title} in the znodes that could be read` : title, hint);
+
+/** Names a process in the same way on every page. */
+export function processLabel({ application, identity, session }) {
+    if (application) return [text(identity, 80), ' ', muted(text(application, 80))];
+    return identity ? text(identity, 80) : muted(session ? `session ${session}` : 'unknown');
+}
+
 export const button = (label, onclick, tone = '') => h('button', { type: 'button', class: tone, key: label, onclick }, label);
 
 export const title = (name, description, ...tools) => [
@@ -42,7 +52,7 @@ export function summary(total, noun, scan) {
         h('strong', null, count(total, noun)),
         scan && !scan.isComplete && h('span', { class: 'busy', key: 'busy' }, `Scanning: ${count(scan.visited, 'znode')} so far`),
         scan?.isTruncated && badge('Stopped at the limit. There are more.', 'warn'),
-        scan?.skipped > 0 && muted(`${count(scan.skipped, 'znode')} skipped (no permission, or too many children)`));
+        scan?.skipped > 0 && muted(`${count(scan.skipped, 'znode')} skipped (no permission, or too many children): `, text(scan.skippedNames)));
 }
 
 export function filter(label) {

@@ -2,9 +2,9 @@ import { h } from './dom.js';
 import { create, edit, remove } from './editor.js';
 import { age, block, child, number, size, text } from './format.js';
 import { link } from './route.js';
-import { badge, breadcrumbs, button, empty, filter, muted, pager, summary, table, title } from './widgets.js';
+import { badge, breadcrumbs, button, empty, filter, muted, nothing, pager, summary, table, title } from './widgets.js';
 
-export const znodes = ({ path = '/' }) => ({
+export const znodes = ({ path }) => ({
     source: 'znode',
     heading: () => title('Znodes', 'Browse the tree, or search the names and values under this znode.', searchForm({ path })),
     render: (data, { canWrite }) => [
@@ -26,7 +26,7 @@ export const search = parameters => ({
                 key: item.path,
                 cells: [h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.path, 400)), badge(item.foundIn)],
             }))))
-            : data.scan.isComplete && empty('No results', 'No znode under this path matches.'),
+            : nothing(data.scan, 'No results', 'No znode under this path matches.'),
         pager(data.results),
     ],
 });
@@ -83,14 +83,24 @@ function value({ path, stat, value }, canWrite) {
             : h('p', { class: 'muted' }, value ? 'The value is empty.' : 'The dashboard has no permission to read this znode.'));
 }
 
-function details({ stat, acl }) {
+const entries = acl => acl?.map(entry => h('div', null, h('code', null, text(entry.identity)), ' ', muted(entry.permissions))) ?? muted('No permission');
+
+const inherited = ({ path, acl, notEnforcedBy }) => [
+    h('div', null, 'From ', h('a', { href: link('znodes', { path }) }, text(path))),
+    entries(acl),
+    notEnforcedBy.length > 0 && h('p', { class: 'note warn' },
+        'Inherited ACLs are not enforced, or not reported, by ', text(notEnforcedBy.join(', ')), '. Without them, this znode is open to every client.'),
+];
+
+function details({ stat, acl, governing }) {
     const code = content => h('code', null, content);
     const facts = [
         ['Created', [age(stat.createdAt, ' ago'), ' ', muted(code(stat.created))]],
         ['Changed', [age(stat.modifiedAt, ' ago'), ' ', muted(code(stat.modified))]],
         ['Version', `${stat.version} (children ${stat.childrenVersion}, ACL ${stat.aclVersion})`],
         stat.owner && ['Ephemeral', ['owned by session ', code(stat.owner)]],
-        ['ACL', acl?.map(entry => h('div', null, code(text(entry.identity)), ' ', muted(entry.permissions))) ?? muted('No permission')],
+        governing && ['Inherited ACL', inherited(governing)],
+        [governing ? 'Stored ACL' : 'ACL', entries(acl)],
     ];
     return h('section', { class: 'card', key: 'details' },
         h('header', null, h('h2', null, 'Details')),

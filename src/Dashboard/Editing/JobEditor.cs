@@ -1,30 +1,33 @@
 using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
-internal sealed class JobEditor(ScheduledJobManager jobs, ILogger logger, Action invalidate)
+internal sealed class JobEditor(ICoordinationClient client, ZnodePath jobsPath, ILogger logger, Action invalidate)
 {
     public Task<JsonObject> TriggerAsync(ZnodeChange change, CancellationToken cancellationToken) =>
-        ApplyAsync(change, "triggered", jobs.TriggerAsync, cancellationToken);
+        ApplyAsync(change, "triggered", jobs => jobs.TriggerAsync(change.Path.Name, cancellationToken), cancellationToken);
 
     public Task<JsonObject> PauseAsync(ZnodeChange change, CancellationToken cancellationToken) =>
-        ApplyAsync(change, "paused", jobs.PauseAsync, cancellationToken);
+        ApplyAsync(change, "paused", jobs => jobs.PauseAsync(change.Path.Name, cancellationToken), cancellationToken);
 
     public Task<JsonObject> ResumeAsync(ZnodeChange change, CancellationToken cancellationToken) =>
-        ApplyAsync(change, "resumed", jobs.ResumeAsync, cancellationToken);
+        ApplyAsync(change, "resumed", jobs => jobs.ResumeAsync(change.Path.Name, cancellationToken), cancellationToken);
 
     private async Task<JsonObject> ApplyAsync(
-        ZnodeChange change, string action, Func<string, CancellationToken, Task<ScheduledJobStatus>> write, CancellationToken cancellationToken)
+        ZnodeChange change, string action, Func<ScheduledJobManager, Task<ScheduledJobStatus>> write, CancellationToken cancellationToken)
     {
-        if (change.Path.IsRoot || change.Path.Parent != jobs.BasePath)
-            throw new RequestRejectedException(StatusCodes.Status400BadRequest, $"The path is not that of a job under {jobs.BasePath}.");
+        bool isUnderJobsPath = !change.Path.IsRoot && change.Path.Parent.Value.EndsWith(jobsPath.Value, StringComparison.Ordinal);
+        if (!isUnderJobsPath && !await ApplicationMap.IsJobAsync(client, change.Path, cancellationToken))
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The path is not that of a job.");
 
         try
         {
-            ScheduledJobStatus job = await write(change.Path.Name, cancellationToken);
+            ScheduledJobStatus job = await write(new(client, change.Path.Parent.Value));
             logger.ZnodeChanged(change.User, action, change.Path.Value);
             return new() { ["instances"] = job.Instances };
         }

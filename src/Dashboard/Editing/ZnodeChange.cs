@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using System.Text.Json;
 using Coordination.Protocol;
 using Coordination.Recipes;
@@ -14,6 +15,9 @@ namespace Coordination.Dashboard;
 internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, string? Created, string User)
 {
     private const int MaxBodyBytes = 8 * 1024 * 1024;
+
+    /// <summary>The claims that identify a user, best first. Many OpenID Connect and JWT setups leave <c>Identity.Name</c> empty.</summary>
+    private static readonly string[] NameClaims = ["preferred_username", ClaimTypes.Email, "email", "name", ClaimTypes.NameIdentifier, "sub"];
 
     /// <summary>The path of the configuration page on which the viewer made the change, or null.</summary>
     public ZnodePath? Page { get; init; }
@@ -51,7 +55,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
                 Field("text")?.GetString(),
                 Field("version")?.GetInt32(),
                 Field("created")?.GetString(),
-                context.User.Identity?.Name ?? $"An anonymous user at {context.Connection.RemoteIpAddress}")
+                NameOf(context.User) ?? $"An anonymous user at {context.Connection.RemoteIpAddress}")
             {
                 Page = Field("page") is { } page ? ViewRequest.ParsePath(page.GetString()) : (ZnodePath?)null,
                 Key = Field("key")?.GetString(),
@@ -67,4 +71,8 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
             throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request is not valid JSON, or its text is not valid Unicode.", e);
         }
     }
+
+    private static string? NameOf(ClaimsPrincipal user) => user.Identities.Select(static identity => identity.Name)
+        .Concat(NameClaims.Select(type => user.FindFirst(type)?.Value))
+        .FirstOrDefault(static name => !string.IsNullOrWhiteSpace(name));
 }

@@ -81,6 +81,18 @@ internal sealed class ZnodeEditor(
         return await target.CommitAsync(plan, change.Message, () => Log(change with { Path = plan.Before.Root }, "rolled back"), cancellationToken);
     });
 
+    /// <summary>Reverts the revision <c>change.Revision</c>, provided that nothing was written after it.</summary>
+    public Task<JsonObject> UndoAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
+    {
+        long revision = change.Revision ?? throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request has no revision.");
+        ConfigurationTarget target = await ConfigurationTarget.OfPageAsync(client, change.Path, change.User, cancellationToken);
+        ConfigurationPlan plan = await target.Writer.PlanRollbackAsync(revision - 1, force: true, cancellationToken);
+        if (plan.CrossesGap || plan.UndoneChangeCount != 1)
+            throw Conflict("The configuration was changed again after your edit. Nothing was written. Roll it back from the history.");
+        Refuse(FindError(plan));
+        return await target.CommitAsync(plan, $"Undo revision {revision}", () => Log(change, "undid the last change of"), cancellationToken);
+    });
+
     public Task<JsonObject> PurgeAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
     {
         ConfigurationWriter writer = (await ConfigurationTarget.OfPageAsync(client, change.Path, change.User, cancellationToken)).Writer;

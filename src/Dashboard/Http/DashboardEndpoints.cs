@@ -35,6 +35,7 @@ internal sealed class DashboardEndpoints
         group.MapPost("/api/save", Write(static (backend, change, token) => backend.Editor.SaveAsync(change, token)));
         group.MapPost("/api/delete", Write(static (backend, change, token) => backend.Editor.DeleteAsync(change, token)));
         group.MapPost("/api/rollback", Write(static (backend, change, token) => backend.Editor.RollBackAsync(change, token)));
+        group.MapPost("/api/undo", Write(static (backend, change, token) => backend.Editor.UndoAsync(change, token)));
         group.MapPost("/api/purge", Write(static (backend, change, token) => backend.Editor.PurgeAsync(change, token)));
         group.MapPost("/api/release", Write(static (backend, change, token) => backend.Releases.SendAsync(change, token)));
         group.MapPost("/api/jobs/trigger", Write(static (backend, change, token) => backend.Jobs.TriggerAsync(change, token)));

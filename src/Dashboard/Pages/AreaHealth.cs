@@ -24,10 +24,14 @@ internal sealed record AreaHealth(string Summary, IReadOnlyList<Problem> Problem
 {
     private const int MaxListed = 10;
 
+    /// <summary>Why a part of the check failed, or null.</summary>
+    public string? Error { get; init; }
+
     public JsonObject ToJson() => new()
     {
         ["summary"] = Summary,
-        ["isChecked"] = IsChecked,
+        ["isChecked"] = IsChecked && Error is null,
+        ["error"] = Error,
         ["note"] = Note,
         ["total"] = Problems.Count,
         ["problems"] = ViewJson.List(Problems.OrderByDescending(static problem => problem.IsSevere)

@@ -7,14 +7,15 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Dashboard;
 
 /// <summary>The health checks of the overview page. A check returns null until it has a result.</summary>
-internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans, ScheduledJobManager jobs, BackgroundWork work)
+internal sealed class HealthChecks(
+    ICoordinationClient client, RecipeScans scans, ApplicationScans applications, InheritanceStatus inheritance, BackgroundWork work)
 {
     private const int MaxLag = 10_000;
 
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(14);
 
-    private readonly IdleCache<Scan<RootStatus>> _rollouts = new(work, capacity: 1);
+    private readonly IdleCache<Scan<RootStatus>> _rollouts = new(work, ApplicationScans.MaxViewed);
 
     public async Task<AreaHealth?> EnsembleAsync(CancellationToken cancellationToken)
     {
@@ -27,12 +28,18 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
 
         List<Problem> problems = status.HasQuorum ? [] : [new("Quorum", "No server accepts writes.", IsSevere: true)];
         problems.AddRange(status.Servers.Select(Check).OfType<Problem>());
+        if (status.HasQuorum && applications.Under(ZnodePath.Root).HasRegistered)
+        {
+            problems.AddRange((await inheritance.NotEnforcingAsync(cancellationToken)).Select(static server => new Problem(
+                server, "The server does not report that it enforces inherited ACLs, so applications may read each other's znodes.", IsSevere: true)));
+        }
+
         return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting", problems);
     }
 
-    public async Task<AreaHealth?> LocksAsync(CancellationToken cancellationToken)
+    public async Task<AreaHealth?> LocksAsync(ZnodePath root, CancellationToken cancellationToken)
     {
-        if (await scans.QueuesAsync(cancellationToken) is not { } scan)
+        if (await scans.QueuesAsync(root, cancellationToken) is not { } scan)
             return null;
 
         // Skip elections, because their participants normally wait for a long time.
@@ -41,8 +48,8 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
         return new(summary, [.. locks.Select(Check).OfType<Problem>()], scan.IsComplete, Gaps(scan));
     }
 
-    public async Task<AreaHealth?> ServicesAsync(CancellationToken cancellationToken) =>
-        await scans.ServicesAsync(cancellationToken) is var (scan, searchStopped)
+    public async Task<AreaHealth?> ServicesAsync(ZnodePath root, CancellationToken cancellationToken) =>
+        await scans.ServicesAsync(root, cancellationToken) is var (scan, searchStopped)
             ? new(
                 $"{Count(scan.Items.Count, "service")}, {Count(scan.Items.Sum(static service => service.Instances.Count), "instance")}",
                 [.. scan.Items.Select(Check).OfType<Problem>()],
@@ -50,16 +57,19 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
                 Gaps(scan with { IsTruncated = scan.IsTruncated || searchStopped }))
             : null;
 
-    public async Task<AreaHealth?> JobsAsync(CancellationToken cancellationToken)
+    public async Task<AreaHealth?> JobsAsync(ZnodePath root, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ScheduledJobStatus> all = await jobs.ListAsync(cancellationToken);
-        return new($"{Count(all.Count, "job")}, {all.Count(static job => job.IsPaused)} paused", [.. all.Select(Check).OfType<Problem>()]);
+        if (await applications.JobsAsync(root, cancellationToken) is not var (list, scan))
+            return null;
+
+        string summary = $"{Count(list.Jobs.Count, "job")}, {list.Jobs.Count(static job => job.IsPaused)} paused";
+        return new(summary, [.. list.Jobs.Select(Check).OfType<Problem>()], scan.IsComplete, Gaps(scan)) { Error = list.Error };
     }
 
-    public async Task<AreaHealth?> ConfigurationAsync(CancellationToken cancellationToken) =>
-        await _rollouts.GetOrAdd(ZnodePath.Root, idle => new RolloutScan(client, ZnodePath.Root).Start(work, idle)).GetAsync(cancellationToken) is { } scan
+    public async Task<AreaHealth?> ConfigurationAsync(ZnodePath root, CancellationToken cancellationToken) =>
+        await _rollouts.GetOrAdd(root, idle => new RolloutScan(client, root, applications).Start(work, idle)).GetAsync(cancellationToken) is { } scan
             ? new(
-                $"{Count(scan.Items.Sum(static root => root.Instances.Count), "instance")} reporting",
+                $"{Count(scan.Items.Sum(static status => status.Instances.Count), "instance")} reporting",
                 [.. scan.Items.Select(Check).OfType<Problem>()],
                 scan.IsComplete,
                 Gaps(scan))
@@ -81,7 +91,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
         if (queue.Waiters.FirstOrDefault(static waiter => waiter.FencingToken != 0) is not { } first || DateTimeOffset.UtcNow - first.Since < LongWait)
             return null;
 
-        string holder = queue.Holders.FirstOrDefault() is { } known ? $"{known.Application} {ReleaseRequests.IdentityOf(known)}".Trim() : "";
+        string holder = queue.Holders.FirstOrDefault() is { } known ? $"{ReleaseRequests.IdentityOf(known)} {known.Application}".Trim() : "";
         string text = $"{Count(queue.Waiters.Count(), "client")} waiting{(holder.Length > 0 ? $" for {ViewJson.Clip(holder)}" : "")}.";
         return new(queue.Path.Value, text, IsSevere: false) { Path = queue.Path.Value, Since = first.Since };
     }
@@ -91,7 +101,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
             ? new(service.Name, $"{available} of {Count(service.Instances.Count, "instance")} available.", IsSevere: available == 0) { Path = service.Path.Value }
             : null;
 
-    private static Problem? Check(ScheduledJobStatus job)
+    public static Problem? Check(ScheduledJobStatus job)
     {
         ScheduledJobRun? last = job.Runs.FirstOrDefault(static run => run.Outcome is not (ScheduledJobOutcome.Running or ScheduledJobOutcome.Interrupted));
         Problem? problem = job switch
@@ -105,7 +115,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
                 new(job.Name, "The run is overdue.", IsSevere: false) { Since = due },
             _ => null,
         };
-        return problem is null ? null : problem with { Item = job.Name };
+        return problem is null ? null : problem with { Item = job.Name, Path = job.Path.Value };
     }
 
     private static Problem? Check(RootStatus root)
@@ -114,13 +124,14 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
         int unknown = root.Count(RolloutState.Unknown);
         string? text = rejected > 0 ? $"{Count(rejected, "instance")} rejected the current values."
             : unknown > 0 ? $"{Count(unknown, "instance")} did not confirm the current values."
+            : root.Warnings.Count > 0 ? $"{Count(root.Warnings.Count, "warning")} about keys that may not have their intended effect."
             : root.Problem;
         return text is null ? null : new(root.Root.Value, text, IsSevere: rejected > 0) { Path = root.Root.Value };
     }
 
     private static string? Gaps<T>(ScanState<T> scan) =>
         scan.IsTruncated ? "The scan stopped at its limit, so not everything was checked."
-        : scan.Skipped > 0 ? $"{Count(scan.Skipped, "znode")} skipped (no permission, or too many children)."
+        : scan.Skipped.Count > 0 ? $"{Count(scan.Skipped.Count, "znode")} skipped (no permission, or too many children): {scan.Skipped.Names}"
         : null;
 
     private static string Count(long number, string noun) => string.Create(CultureInfo.InvariantCulture, $"{number:N0} {noun}{(number == 1 ? "" : "s")}");

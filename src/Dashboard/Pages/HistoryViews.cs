@@ -62,5 +62,6 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
         $"{ViewJson.Clip(key)} = {(value is null ? "(null)" : !reveal && Secrets.MayBeSecret(key, value) ? "(hidden)" : ViewJson.Clip(value))}";
 
     private async Task<ConfigurationWriter> WriterAsync(ViewRequest request, CancellationToken cancellationToken) =>
-        (await ConfigurationTarget.OfPageAsync(client, request.Path ?? configurationPath, user: "", cancellationToken)).Writer;
+        (await ConfigurationTarget.OfPageAsync(
+            client, request.Path ?? ApplicationMap.Join(request.App, configurationPath), user: "", cancellationToken)).Writer;
 }

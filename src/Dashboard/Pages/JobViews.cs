@@ -1,18 +1,24 @@
 using System.Text.Json.Nodes;
+using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
 /// <summary>The view of the scheduled jobs. If the request names one job, the view shows only that job and its history.</summary>
-internal sealed class JobViews(ScheduledJobManager jobs)
+internal sealed class JobViews(ApplicationScans applications, ZnodePath jobsPath)
 {
     public async Task<JsonObject?> JobsAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ScheduledJobStatus> all = await jobs.ListAsync(cancellationToken);
+        if (await applications.JobsAsync(request.App, cancellationToken) is not var (list, scan))
+            return null;
+
+        IEnumerable<ScheduledJobStatus> all = list.Jobs.Where(job => request.Path is not { } path || job.Path == path);
         ScheduledJobStatus[] shown = [.. all.Where(job => request.Item is { } name ? job.Name == name : request.Matches(job.Name))];
         return new()
         {
-            ["root"] = jobs.BasePath.Value,
+            ["root"] = ApplicationMap.Join(request.App, jobsPath).Value,
+            ["scan"] = ViewJson.Progress(scan),
+            ["problem"] = list.Error,
             ["list"] = request.PageOf(shown).ToJson(job => Describe(job, isOpen: request.Item is not null)),
         };
     }

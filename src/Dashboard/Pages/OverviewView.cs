@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
@@ -13,27 +14,28 @@ internal sealed class OverviewView(ICoordinationClient client, HealthChecks chec
 
     private readonly IdleCache<SharedRead> _reads = new(work, int.MaxValue);
 
-    public async Task<JsonObject?> ReadAsync() => new()
+    public async Task<JsonObject?> ReadAsync(ZnodePath root) => new()
     {
         ["areas"] = ViewJson.List(await Task.WhenAll(
-            ReadAsync(Ensemble, checks.EnsembleAsync),
-            ReadAsync("locks", checks.LocksAsync),
-            ReadAsync("services", checks.ServicesAsync),
-            ReadAsync("jobs", checks.JobsAsync),
-            ReadAsync("configuration", checks.ConfigurationAsync))),
+            ReadAsync(Ensemble, ZnodePath.Root, (_, token) => checks.EnsembleAsync(token)),
+            ReadAsync("locks", root, checks.LocksAsync),
+            ReadAsync("services", root, checks.ServicesAsync),
+            ReadAsync("jobs", root, checks.JobsAsync),
+            ReadAsync("configuration", root, checks.ConfigurationAsync))),
     };
 
     /// <summary>
     /// Returns a check's result, unless it is stale and could falsely look healthy. While the client is disconnected, only the result of
     /// the ensemble check is shown.
     /// </summary>
-    private async Task<JsonObject> ReadAsync(string name, Func<CancellationToken, Task<AreaHealth?>> check)
+    private async Task<JsonObject> ReadAsync(string name, ZnodePath root, Func<ZnodePath, CancellationToken, Task<AreaHealth?>> check)
     {
-        ReadResult? result = await _reads.GetOrAdd(name, idle => new(work, async token => (await check(token))?.ToJson(), ReuseFor, idle)).GetAsync();
+        ReadResult? result = await _reads.GetOrAdd((name, root), idle => new(work, async token => (await check(root, token))?.ToJson(), ReuseFor, idle))
+            .GetAsync();
         bool isCurrent = result?.Age < StaleAfter && (name == Ensemble || client.ConnectionProblem is null);
         JsonObject area = isCurrent && result?.Json is { } json ? JsonNode.Parse(json)!.AsObject() : new AreaHealth("", [], IsChecked: false).ToJson();
         area["name"] = name;
-        area["error"] = result?.Error;
+        area["error"] ??= result?.Error;
         return area;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class RecipeViews(RecipeScans scans)
 
     public async Task<JsonObject?> QueuesAsync(ViewRequest request, bool elections, CancellationToken cancellationToken)
     {
-        if (await scans.QueuesAsync(cancellationToken) is not { } scan)
+        if (await scans.QueuesAsync(request.App, cancellationToken) is not { } scan)
             return null;
 
         IEnumerable<LockDescription> queues = scan.Items.Where(queue => scans.IsElection(queue) == elections);
@@ -26,7 +26,7 @@ internal sealed class RecipeViews(RecipeScans scans)
 
     public async Task<JsonObject?> ServicesAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        if (await scans.ServicesAsync(cancellationToken) is not var (scan, searchStopped))
+        if (await scans.ServicesAsync(request.App, cancellationToken) is not var (scan, searchStopped))
             return null;
 
         JsonObject list = request.Path is { } path
@@ -35,7 +35,7 @@ internal sealed class RecipeViews(RecipeScans scans)
         return new()
         {
             ["scan"] = ViewJson.Progress(scan),
-            ["root"] = scans.ServicesPath.Value,
+            ["root"] = scans.ServicesPathOf(request.App).Value,
             ["searchStopped"] = searchStopped,
             ["list"] = list,
         };
@@ -77,19 +77,22 @@ internal sealed class RecipeViews(RecipeScans scans)
         ["token"] = contender.FencingToken == 0 ? null : contender.FencingToken.ToString(CultureInfo.InvariantCulture),
     };
 
-    private static JsonNode Describe(ServiceDescription service) => new JsonObject
+    private JsonNode Describe(ServiceDescription service) => new JsonObject
     {
         ["path"] = service.Path.Value,
         ["name"] = ViewJson.Clip(service.Name),
+        ["isShared"] = scans.IsShared(service.Path),
         ["total"] = service.Instances.Count,
         ["available"] = service.Instances.Count(static instance => instance.IsAvailable),
         ["instances"] = ViewJson.List(service.Instances.Take(InstancesInList).Select(Describe)),
     };
 
-    private static JsonNode Describe(InstanceDescription entry) => new JsonObject
+    private JsonNode Describe(InstanceDescription entry) => new JsonObject
     {
         ["path"] = entry.Path.Value,
+        ["isBrowsable"] = scans.IsBrowsable(entry.Path),
         ["id"] = ViewJson.Clip(entry.Instance.Id),
+        ["process"] = ViewJson.Clip(entry.Instance.Process ?? ""),
         ["address"] = ViewJson.Clip(entry.Instance.Address ?? ""),
         ["port"] = entry.Instance.Port,
         ["sslPort"] = entry.Instance.SslPort,

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Dashboard;
 
 /// <summary>The views that list matching znodes from a whole subtree: search results and configuration keys.</summary>
-internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, ZnodePath configurationPath)
+internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, ApplicationScans applications, ZnodePath configurationPath)
 {
     private const int MaxScans = 8;
     private const int MaxResults = 1000;
@@ -23,7 +23,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Znode
 
     public async Task<JsonObject?> SearchAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        ZnodePath root = request.Path ?? ZnodePath.Root;
+        ZnodePath root = request.Path ?? request.App;
         SearchTerms terms = request.Search;
         if (terms.Text.Length == 0)
             throw new RequestRejectedException(StatusCodes.Status400BadRequest, "Enter the text to search for.");
@@ -43,12 +43,12 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Znode
 
     public async Task<JsonObject?> ConfigurationAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        ZnodePath root = request.Path ?? configurationPath;
+        ZnodePath root = request.Path ?? ApplicationMap.Join(request.App, configurationPath);
         PathScan Create() => new(reader, root, (batch, _) => batch.Where(znode => IsKey(znode, root)).ToAsyncEnumerable(), MaxKeys, repeats: true);
         if (await ScanAsync(root, Create, cancellationToken) is not { } scan)
             return null;
 
-        ScanState<RootStatus>? rollouts = await _rollouts.GetOrAdd(root, idle => new RolloutScan(reader.Client, root).Start(work, idle))
+        ScanState<RootStatus>? rollouts = await _rollouts.GetOrAdd(root, idle => new RolloutScan(reader.Client, root, applications).Start(work, idle))
             .GetAsync(cancellationToken);
         return new()
         {

@@ -14,6 +14,12 @@ internal static class ViewJson
     public static string Clip(string text) =>
         text.Length <= MaxPreviewLength ? text : text[..(MaxPreviewLength - (char.IsLowSurrogate(text[MaxPreviewLength]) ? 1 : 0))] + "…";
 
-    public static JsonObject Progress<T>(ScanState<T> scan) =>
-        new() { ["isComplete"] = scan.IsComplete, ["isTruncated"] = scan.IsTruncated, ["visited"] = scan.Visited, ["skipped"] = scan.Skipped };
+    public static JsonObject Progress<T>(ScanState<T> scan) => new()
+    {
+        ["isComplete"] = scan.IsComplete,
+        ["isTruncated"] = scan.IsTruncated,
+        ["visited"] = scan.Visited,
+        ["skipped"] = scan.Skipped.Count,
+        ["skippedNames"] = scan.Skipped.Names,
+    };
 }

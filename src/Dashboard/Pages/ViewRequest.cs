@@ -16,6 +16,9 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
 {
     public const int PageSize = 50;
 
+    /// <summary>The root of the selected application, or <c>/</c> for all. Paths in requests and views include it.</summary>
+    public ZnodePath App { get; init; }
+
     /// <summary>The order of the list, or empty for its default.</summary>
     public string Sort { get; init; } = "";
 
@@ -34,6 +37,7 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
             new(Query("text"), Query("values") == "true", Query("run")),
             request.Query.ContainsKey("item") ? Query("item") : null)
         {
+            App = Query("app") is { Length: > 0 } app ? ParsePath(app) : ZnodePath.Root,
             Sort = Query("sort"),
             Reveal = Query("reveal") == "true",
         };

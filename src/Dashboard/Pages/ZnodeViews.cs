@@ -6,7 +6,7 @@ using Coordination.Protocol;
 namespace Coordination.Dashboard;
 
 /// <summary>One znode with its value, ACL and a page of its children.</summary>
-internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
+internal sealed class ZnodeViews(ZnodeReader reader, InheritanceStatus inheritance, BackgroundWork work)
 {
     private const int LargeChildCount = 1000;
     private const int MaxLargeLists = 4;
@@ -17,11 +17,11 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
     private readonly IdleCache<ChildList> _largeLists = new(work, MaxLargeLists);
 
     public async Task<JsonObject?> ValueAsync(ViewRequest request, CancellationToken cancellationToken) =>
-        new() { ["value"] = await ReadValueAsync(request.Path ?? ZnodePath.Root, request.Item, cancellationToken) };
+        new() { ["value"] = await ReadValueAsync(request.Path ?? request.App, request.Item, cancellationToken) };
 
     public async Task<JsonObject?> ZnodeAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        ZnodePath path = request.Path ?? ZnodePath.Root;
+        ZnodePath path = request.Path ?? request.App;
         var view = new JsonObject { ["path"] = path.Value };
         if (await reader.StatAsync(path, cancellationToken) is not { Stat: var stat } znode)
             return view;
@@ -29,7 +29,18 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         view["isDenied"] = ZnodeReader.IsDenied(znode);
         view["stat"] = Describe(stat);
         view["value"] = await ReadValueAsync(path, extraKey: null, cancellationToken);
-        view["acl"] = await ReadAclAsync(path, cancellationToken);
+        NearestAcl? acl = await NearestAcl.FindAsync(reader.Client, path, cancellationToken);
+        view["acl"] = Describe(acl is not null && acl.Path == path ? acl.Entries : Acl.Open);
+        if (acl is not null && acl.Path != path)
+        {
+            string[] servers = await inheritance.NotEnforcingAsync(cancellationToken);
+            view["governing"] = new JsonObject
+            {
+                ["path"] = acl.Path.Value,
+                ["acl"] = Describe(acl.Entries),
+                ["notEnforcedBy"] = ViewJson.List(servers.Select(static server => (JsonNode)server)),
+            };
+        }
 
         ChildList list = stat.NumChildren < LargeChildCount ? new(reader, path) : _largeLists.GetOrAdd(path, _ => new(reader, path));
         IReadOnlyList<string>? names = await list.GetAsync(stat, work.Stopping).WaitAsync(cancellationToken);
@@ -98,21 +109,11 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         }
     }
 
-    private async Task<JsonArray?> ReadAclAsync(ZnodePath path, CancellationToken cancellationToken)
+    private static JsonArray? Describe(IReadOnlyList<Acl>? acl) => acl is null ? null : ViewJson.List(acl.Select(static entry => new JsonObject
     {
-        try
-        {
-            return ViewJson.List((await reader.Client.GetAclAsync(path, cancellationToken)).Entries.Select(static entry => new JsonObject
-            {
-                ["identity"] = Secrets.IdentityOf(entry),
-                ["permissions"] = string.Join(", ", EachPermission.Where(each => entry.Permissions.HasFlag(each))).ToLowerInvariant(),
-            }));
-        }
-        catch (CoordinationException e) when (e is AccessDeniedException or ZnodeNotFoundException)
-        {
-            return null;
-        }
-    }
+        ["identity"] = Secrets.IdentityOf(entry),
+        ["permissions"] = string.Join(", ", EachPermission.Where(each => entry.Permissions.HasFlag(each))).ToLowerInvariant(),
+    }));
 
     /// <summary>Caches a znode's sorted child names. Even an outdated list is reused for ten times as long as it took to read.</summary>
     private sealed class ChildList(ZnodeReader reader, ZnodePath path)

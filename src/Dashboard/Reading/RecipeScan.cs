@@ -24,7 +24,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     private readonly HashSet<ZnodePath> _postponed = [];
 
     private int _visited;
-    private int _skipped;
+    private SkippedZnodes _skipped = SkippedZnodes.None;
     private bool _reachedLimit;
 
     /// <summary>The most znodes that one pass visits.</summary>
@@ -67,7 +67,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         // The walk finds only existing znodes, so reread the indexed ones to detect deletions that raised no event.
         await RefreshAsync([.. index.Znodes.Select(static znode => znode.Path)], cancellationToken);
         index.IsTruncated &= index.IsFull;
-        var walk = new TreeWalk(reader, root, Limit);
+        var walk = new TreeWalk(reader, root, Limit) { SkipsSystem = true };
         await foreach (List<Znode> batch in walk.RunAsync(cancellationToken))
         {
             await StoreAsync(batch, cancellationToken);

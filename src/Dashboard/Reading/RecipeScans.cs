@@ -5,44 +5,58 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Dashboard;
 
 /// <summary>The scans for locks, elections and services, which their pages share with the overview.</summary>
-internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, CoordinationDashboardOptions options)
+/// <param name="shared">The reader and the path of the services that applications share, which are outside any chroot.</param>
+internal sealed class RecipeScans(
+    ZnodeReader reader, (ZnodeReader Reader, ZnodePath Path) shared, BackgroundWork work, CoordinationDashboardOptions options)
 {
     private const int MaxIdentityBytes = 4 * 1024;
     private const int MaxInstanceBytes = 64 * 1024;
 
     private readonly ZnodePath[] _electionPaths = [.. options.ElectionPaths.Select(static path => new ZnodePath(path))];
-    private readonly IdleCache<Scan<LockDescription>> _queues = new(work, capacity: 1);
-    private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, capacity: 1);
-    private readonly IdleCache<Scan<ServiceDescription>> _otherServices = new(work, capacity: 1);
+    private readonly IdleCache<Scan<LockDescription>> _queues = new(work, ApplicationScans.MaxViewed);
+    private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, ApplicationScans.MaxViewed);
+    private readonly IdleCache<Scan<ServiceDescription>> _otherServices = new(work, ApplicationScans.MaxViewed);
+    private readonly IdleCache<Scan<ServiceDescription>> _sharedServices = new(work, capacity: 1);
 
-    public ZnodePath ServicesPath { get; } = options.ServicesPath;
+    public ZnodePath ServicesPathOf(ZnodePath root) => ApplicationMap.Join(root, options.ServicesPath);
 
-    public bool IsElection(LockDescription queue) =>
-        queue.Kind == RecipeKind.Election || (queue.Kind == RecipeKind.Mutex && Array.Exists(_electionPaths, queue.Path.IsAtOrBelow));
+    public bool IsShared(ZnodePath path) => path.IsAtOrBelow(shared.Path);
+
+    /// <summary>Whether the znodes page can show an instance's znode.</summary>
+    public bool IsBrowsable(ZnodePath path) => shared.Reader.Client == reader.Client || !IsShared(path);
+
+    public bool IsElection(LockDescription queue) => queue.Kind == RecipeKind.Election
+        || (queue.Kind == RecipeKind.Mutex && Array.Exists(_electionPaths, elections => IsUnderInAnyChroot(queue.Path, elections)));
 
     /// <returns>The locks and elections, or null if there is no result yet.</returns>
-    public Task<ScanState<LockDescription>?> QueuesAsync(CancellationToken cancellationToken) =>
-        ConfirmedAsync(_queues.GetOrAdd(ZnodePath.Root, ScanQueues), cancellationToken);
+    public Task<ScanState<LockDescription>?> QueuesAsync(ZnodePath root, CancellationToken cancellationToken) =>
+        ConfirmedAsync(root, _queues.GetOrAdd(root, idle => ScanQueues(root, idle)), cancellationToken);
 
     /// <returns>The services, and whether the search outside the services path hit its limit. Null if there is no result yet.</returns>
-    public async Task<(ScanState<ServiceDescription> Scan, bool SearchStopped)?> ServicesAsync(CancellationToken cancellationToken)
+    public async Task<(ScanState<ServiceDescription> Scan, bool SearchStopped)?> ServicesAsync(ZnodePath root, CancellationToken cancellationToken)
     {
-        if (await Task.WhenAll(
-            ConfirmedAsync(_services.GetOrAdd(ServicesPath, ScanServices), cancellationToken),
-            _otherServices.GetOrAdd(ZnodePath.Root, SearchServices).GetAsync(cancellationToken)) is not [{ } main, var search])
-        {
+        ScanState<ServiceDescription>?[] all = await Task.WhenAll(
+            ConfirmedAsync(root, _services.GetOrAdd(root, idle => ScanServices(reader, ServicesPathOf(root), idle)), cancellationToken),
+            _sharedServices.GetOrAdd(shared.Path, idle => ScanServices(shared.Reader, shared.Path, idle)).GetAsync(cancellationToken),
+            _otherServices.GetOrAdd(root, idle => SearchServices(root, idle)).GetAsync(cancellationToken));
+        if (all is not [{ } main, { } common, var search])
             return null;
-        }
 
-        // Take the larger of the two counts instead of their sum, because the tree-wide search also visits the services path.
-        ScanState<ServiceDescription> scan = search is null ? main with { IsComplete = false } : main with
-        {
-            Items = main.Items.Union(search.Items),
-            Visited = Math.Max(main.Visited, search.Visited),
-            Skipped = Math.Max(main.Skipped, search.Skipped),
-            IsComplete = main.IsComplete && search.IsComplete,
-        };
+        // Take the largest counts instead of their sums, because the tree-wide search also visits the other two paths.
+        var scan = new ScanState<ServiceDescription>(
+            main.Items.Clear().Union(SharedInstances.Merge(common.Items, main.Items.Concat(search?.Items ?? []))),
+            all.Max(static state => state?.Visited ?? 0),
+            all.Select(static state => state?.Skipped ?? SkippedZnodes.None).MaxBy(static skipped => skipped.Count)!,
+            IsComplete: Array.TrueForAll(all, static state => state is { IsComplete: true }),
+            IsTruncated: main.IsTruncated || common.IsTruncated);
         return (scan, search?.IsTruncated == true);
+    }
+
+    /// <summary>Takes any ancestor for a chroot, except under <c>locks</c>, where the segments are part of a lock's name.</summary>
+    private static bool IsUnderInAnyChroot(ZnodePath path, ZnodePath parent)
+    {
+        int start = $"{path}/".IndexOf(parent.IsRoot ? "/" : $"{parent}/", StringComparison.Ordinal);
+        return start >= 0 && !path.Value.AsSpan(0, start + 1).Contains("/locks/", StringComparison.Ordinal);
     }
 
     private static RecipeIndex<ServiceDescription> NewServiceIndex() =>
@@ -52,31 +66,31 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
     /// Returns a scan's state only after a round trip to the server. A hung server sends no events, so without the round trip an outdated
     /// view would look current.
     /// </summary>
-    private async Task<ScanState<T>?> ConfirmedAsync<T>(Scan<T> scan, CancellationToken cancellationToken)
+    private async Task<ScanState<T>?> ConfirmedAsync<T>(ZnodePath root, Scan<T> scan, CancellationToken cancellationToken)
     {
-        await reader.StatAsync(ZnodePath.Root, cancellationToken);
+        await reader.RequireRootAsync(root, cancellationToken);
         return await scan.GetAsync(cancellationToken);
     }
 
-    private Scan<LockDescription> ScanQueues(CancellationToken idle)
+    private Scan<LockDescription> ScanQueues(ZnodePath root, CancellationToken idle)
     {
         var index = new RecipeIndex<LockDescription>(
             static report => report.Locks.Concat(report.Elections),
             static (a, b) => (a.Path, a.Kind, a.Naming).CompareTo((b.Path, b.Kind, b.Naming)));
-        return new RecipeScan<LockDescription>(reader, ZnodePath.Root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
+        return new RecipeScan<LockDescription>(reader, root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
     }
 
-    private Scan<ServiceDescription> ScanServices(CancellationToken idle) =>
-        new RecipeScan<ServiceDescription>(reader, ServicesPath, NewServiceIndex(), static _ => true, MaxInstanceBytes).Start(work, idle);
+    private Scan<ServiceDescription> ScanServices(ZnodeReader source, ZnodePath path, CancellationToken idle) =>
+        new RecipeScan<ServiceDescription>(source, path, NewServiceIndex(), static _ => true, MaxInstanceBytes).Start(work, idle);
 
-    private Scan<ServiceDescription> SearchServices(CancellationToken idle) =>
-        new RecipeScan<ServiceDescription>(reader, ZnodePath.Root, NewServiceIndex(), MayBeOtherInstance, MaxInstanceBytes)
+    private Scan<ServiceDescription> SearchServices(ZnodePath root, CancellationToken idle) =>
+        new RecipeScan<ServiceDescription>(reader, root, NewServiceIndex(), znode => MayBeOtherInstance(root, znode), MaxInstanceBytes)
         {
             Limit = options.ServiceSearchLimit,
         }.Start(work, idle);
 
     /// <summary>Whether a znode outside the services path may be a service instance, judging only by its path and stat.</summary>
-    private bool MayBeOtherInstance(Znode znode) => !znode.Path.IsAtOrBelow(ServicesPath)
+    private bool MayBeOtherInstance(ZnodePath root, Znode znode) => !znode.Path.IsAtOrBelow(ServicesPathOf(root)) && !IsShared(znode.Path)
         && (znode.Path.Value.Contains("/services/", StringComparison.Ordinal)
             || ((znode.Stat == default || znode.Stat.EphemeralOwner != 0) && !RecipeInspector.IsRelevant(znode)));
 }

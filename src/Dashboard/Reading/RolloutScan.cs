@@ -13,6 +13,11 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
 {
     private const int MaxListed = 10;
 
+    /// <summary>Each distinct warning, with the instances that report it.</summary>
+    public ILookup<ConfigurationWarning, ConfigurationInstance> Warnings =>
+        Instances.SelectMany(static instance => instance.Warnings, static (instance, warning) => (instance, warning))
+            .ToLookup(static pair => pair.warning, static pair => pair.instance);
+
     public static async Task<RootStatus> ReadAsync(ZnodePath root, Func<Task<IReadOnlyList<ConfigurationInstance>>> read)
     {
         try
@@ -40,30 +45,56 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
             {
                 ["application"] = instance.Application,
                 ["host"] = instance.Host,
+                ["identity"] = IdentityOf(instance),
                 ["state"] = instance.State == RolloutState.Rejected ? "rejected" : "unknown",
                 ["reason"] = instance.Reason,
             })),
+        ["warningCount"] = Warnings.Count,
+        ["warnings"] = ViewJson.List(Warnings.Take(MaxListed).Select(static instances => new JsonObject
+        {
+            ["key"] = instances.Key.Key,
+            ["message"] = instances.Key.Message,
+            ["application"] = instances.First().Application,
+            ["identity"] = IdentityOf(instances.First()),
+            ["others"] = instances.Count() - 1,
+        })),
     };
 
     public int Count(RolloutState state) => Instances.Count(instance => instance.State == state);
+
+    /// <summary>Names a process as its locks and jobs do.</summary>
+    private static string IdentityOf(ConfigurationInstance instance) => instance.Host.Length == 0 ? "" : $"{instance.Host}/{instance.ProcessId}";
 }
 
 /// <summary>
 /// Tracks which application instances have applied each configuration whose root is at, above or under a path. Each pass reads every root's
 /// whole subtree, so passes are less frequent for large configurations.
 /// </summary>
-internal sealed class RolloutScan(ICoordinationClient client, ZnodePath path) : Scan<RootStatus>
+internal sealed class RolloutScan(ICoordinationClient client, ZnodePath path, ApplicationScans applications) : Scan<RootStatus>
 {
-    private const int MaxRoots = 50;
+    private const int MaxRoots = 1000;
 
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly Comparer<RootStatus> ByRoot = Comparer<RootStatus>.Create(static (x, y) => x.Root.CompareTo(y.Root));
+
+    /// <summary>Lists the configuration roots that the instances in the given chroots report.</summary>
+    public static async Task<SortedSet<ZnodePath>> FindRootsAsync(
+        ICoordinationClient client, IEnumerable<ZnodePath> chroots, CancellationToken cancellationToken)
+    {
+        SortedSet<ZnodePath> roots = [];
+        foreach (ZnodePath chroot in chroots)
+            roots.UnionWith(await ConfigurationLocator.GetReportedRootsAsync(client, chroot, cancellationToken));
+        return roots;
+    }
 
     protected override async Task RunAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
+            ScanState<ZnodePath> chroots = await applications.Under(path).GetAsync(cancellationToken)
+                ?? new([path], Visited: 0, SkippedZnodes.None, IsComplete: false, IsTruncated: false);
             long start = Stopwatch.GetTimestamp();
-            IReadOnlyList<ZnodePath> roots = await ConfigurationLocator.GetReportedRootsAsync(client, path, cancellationToken);
+            SortedSet<ZnodePath> roots = await FindRootsAsync(client, chroots.Items, cancellationToken);
             ImmutableSortedSet<RootStatus>.Builder found = ImmutableSortedSet.CreateBuilder<RootStatus>(ByRoot);
             foreach (ZnodePath root in roots.Take(MaxRoots))
             {
@@ -72,8 +103,14 @@ internal sealed class RolloutScan(ICoordinationClient client, ZnodePath path) : 
                     found.Add(status);
             }
 
-            Publish(new(found.ToImmutable(), roots.Count, Skipped: 0, IsComplete: true, IsTruncated: roots.Count > MaxRoots));
-            await Task.Delay(PauseAfter(Stopwatch.GetElapsedTime(start), TimeSpan.FromSeconds(1)), cancellationToken);
+            Publish(new(found.ToImmutable(), roots.Count, chroots.Skipped, chroots.IsComplete, chroots.IsTruncated || roots.Count > MaxRoots));
+            TimeSpan pause = PauseAfter(Stopwatch.GetElapsedTime(start), Interval);
+            for (; pause > TimeSpan.Zero; pause -= Interval)
+            {
+                // Keep the scan for chroots in use. After a long pause, it would otherwise start over and never complete.
+                applications.Under(path);
+                await Task.Delay(Interval, cancellationToken);
+            }
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Coordination.Dashboard;
 
-internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, int Skipped, bool IsComplete, bool IsTruncated);
+internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, SkippedZnodes Skipped, bool IsComplete, bool IsTruncated);
 
 /// <summary>Work that runs in the background while a view needs it, and publishes its results as they arrive.</summary>
 internal abstract class Scan<T>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
@@ -12,12 +13,16 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     private const int NamesPerRound = 1024;
 
     private readonly PriorityQueue<ZnodePath, int> _parents = new();
+    private readonly Queue<ZnodePath> _roots = new([root]);
     private int _remaining = limit - 1;
+    private ApplicationSurvey? _survey;
+
+    /// <summary>Whether to ignore unreadable znodes under <c>/zookeeper</c>, which cannot hide anything of an application.</summary>
+    public bool SkipsSystem { get; init; }
 
     public int Visited { get; private set; }
 
-    /// <summary>The number of znodes that could not be read or listed.</summary>
-    public int Skipped { get; private set; }
+    public SkippedZnodes Skipped { get; private set; } = SkippedZnodes.None;
 
     /// <summary>Whether the walk ended because the next parent's children would have exceeded the limit of visited znodes.</summary>
     public bool IsTruncated { get; private set; }
@@ -28,9 +33,11 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     /// <summary>Returns the znodes in batches, without their data.</summary>
     public async IAsyncEnumerable<List<Znode>> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        yield return await VisitAsync([root], cancellationToken);
-        while (_parents.TryPeek(out _, out int fewest) && fewest <= _remaining)
+        while (_roots.Count > 0 || (_parents.TryPeek(out _, out int fewest) && fewest <= _remaining))
         {
+            while (_roots.TryDequeue(out ZnodePath next))
+                yield return await VisitAsync([next], cancellationToken);
+
             List<(ZnodePath Parent, Task<IReadOnlyList<string>?> Names)> round = [];
             for (int names = 0; round.Count < ZnodeReader.BatchSize && _parents.TryPeek(out ZnodePath parent, out int children); names += children)
             {
@@ -41,7 +48,8 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
             }
 
             IReadOnlyList<string>?[] lists = await Task.WhenAll(round.Select(static listing => listing.Names));
-            Skipped += lists.Count(static names => names is null);
+            foreach ((ZnodePath unlisted, _) in round.Where((_, i) => lists[i] is null))
+                await SkipAsync(unlisted, cancellationToken);
             IEnumerable<ZnodePath> paths = round.SelectMany((listing, i) => Children(listing.Parent, lists[i] ?? []));
             foreach (ZnodePath[] batch in paths.Chunk(ZnodeReader.BatchSize))
             {
@@ -72,11 +80,23 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
         {
             Visited++;
             if (ZnodeReader.IsDenied(znode))
-                Skipped++;
+                await SkipAsync(znode.Path, cancellationToken);
             else if (znode.Stat.NumChildren > 0)
                 _parents.Enqueue(znode.Path, znode.Stat.NumChildren);
         }
 
         return znodes;
+    }
+
+    /// <summary>Records a znode that cannot be listed. The walk continues at the registered applications under it.</summary>
+    private async Task SkipAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        if (SkipsSystem && ApplicationMap.IsSystem(path))
+            return;
+
+        Skipped = Skipped.With(path);
+        _survey ??= await ApplicationSurvey.ReadAsync(reader.Client, cancellationToken);
+        foreach (ZnodePath application in _survey.GetRootsUnder(path))
+            _roots.Enqueue(application);
     }
 }

@@ -45,6 +45,13 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
         }
     }
 
+    /// <summary>Throws if the selected application's root is missing, which would otherwise look like an application without problems.</summary>
+    public async Task RequireRootAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        if (await StatAsync(root, cancellationToken) is null)
+            throw new RequestRejectedException(status: 404, $"The application root {root} does not exist.");
+    }
+
     /// <summary>Reads the znodes' data. Oversized and unreadable znodes are returned without data, and deleted ones are omitted.</summary>
     public async IAsyncEnumerable<Znode> WithDataAsync(
         IEnumerable<Znode> znodes, int maxBytes, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -14,7 +14,7 @@ public sealed record RecipeReport
     /// <summary>Gets the services that have an instance.</summary>
     public IReadOnlyList<ServiceDescription> Services { get; init; } = [];
 
-    /// <summary>Gets the znodes that a scan had no permission to read. The znodes under them were not scanned.</summary>
+    /// <summary>Gets the znodes that a scan had no permission to read. Under them, only registered applications were scanned.</summary>
     public IReadOnlyList<ZnodePath> Skipped { get; init; } = [];
 }
 

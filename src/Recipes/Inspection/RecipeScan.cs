@@ -31,6 +31,7 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
             // Continue with the read-only server's state, which is the newest available.
         }
 
+        ApplicationSurvey? survey = null;
         for (int scanned = 0; pending.Count > 0; options.Progress?.Report(scanned))
         {
             List<Task<Visit>> batch = [];
@@ -43,7 +44,13 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
                 if (visit.Znode is { } znode)
                     Relevant.Add(znode);
                 if (visit.IsDenied)
+                {
                     Skipped.Add(visit.Path);
+                    survey ??= await ApplicationSurvey.ReadAsync(client, cancellationToken);
+                    foreach (ZnodePath application in survey.GetRootsUnder(visit.Path))
+                        pending.Push(application);
+                }
+
                 foreach (string name in visit.Children)
                     pending.Push(visit.Path / name);
             }

@@ -33,6 +33,7 @@ public sealed class UiTests
         Assert.Equal(allowsWrites ? HttpStatusCode.OK : HttpStatusCode.Forbidden, saved.StatusCode);
         Assert.Equal(allowsWrites ? "hello" : null, (await tool.Client.TryGetAsync("/greeting"))?.ReadText());
         Assert.Equal(allowsWrites, result.Error.Contains("created /greeting", StringComparison.Ordinal));
+        Assert.Equal(allowsWrites, result.Error.Contains($"{Environment.UserName}@", StringComparison.Ordinal));
         Assert.Equal(HttpStatusCode.Forbidden, rebound.StatusCode);
     }
 

@@ -13,6 +13,12 @@ internal sealed record WalkOptions
     /// <summary>The number of levels to read under the root, or null for all.</summary>
     public int? MaxDepth { get; init; }
 
+    /// <summary>The most znodes to read. The root is always read.</summary>
+    public int MaxZnodes { get; init; } = int.MaxValue;
+
+    /// <summary>The longest child list to read, or null for any. A long list puts load on the server.</summary>
+    public int? MaxChildren { get; init; }
+
     /// <summary>Whether a znode without read permission is returned as unreadable instead of failing the walk.</summary>
     public bool AllowUnreadable { get; init; }
 
@@ -25,6 +31,9 @@ internal sealed record WalkedZnode(ZnodePath Path, int Depth, ZnodeStat Stat, Re
 {
     /// <summary>Whether the client may read the znode. If not, its stat, value and children are unknown.</summary>
     public bool IsReadable { get; init; } = true;
+
+    /// <summary>Whether the walk reached <see cref="WalkOptions.MaxZnodes"/> at this znode's children, and so lists no more children.</summary>
+    public bool ReachedLimit { get; init; }
 
     public bool IsEphemeral => Stat.EphemeralOwner != 0;
 }
@@ -49,6 +58,7 @@ internal static class SubtreeWalker
     {
         Queue<(ZnodePath Path, int Depth)> waiting = new([(root, 0)]);
         Queue<Task<(WalkedZnode? Znode, IReadOnlyList<string> Children)>> inFlight = new();
+        int remaining = Math.Max(0, options.MaxZnodes - 1);
         while (waiting.Count + inFlight.Count > 0)
         {
             while (inFlight.Count < Window && waiting.TryDequeue(out (ZnodePath Path, int Depth) next))
@@ -58,13 +68,15 @@ internal static class SubtreeWalker
             if (znode is null)
                 continue;
 
-            foreach (ZnodePath child in children.Order(StringComparer.Ordinal).Select(znode.Path.Child))
-            {
-                if (options.Skip?.Invoke(child) != true)
-                    waiting.Enqueue((child, znode.Depth + 1));
-            }
+            ZnodePath[] wanted =
+                [.. children.Order(StringComparer.Ordinal).Select(znode.Path.Child).Where(child => options.Skip?.Invoke(child) != true)];
+            foreach (ZnodePath child in wanted.Take(remaining))
+                waiting.Enqueue((child, znode.Depth + 1));
 
-            yield return znode;
+            yield return wanted.Length > remaining ? znode with { ReachedLimit = true } : znode;
+            if (wanted.Length > remaining)
+                options = options with { MaxDepth = 0 };
+            remaining = Math.Max(0, remaining - wanted.Length);
         }
     }
 
@@ -105,10 +117,11 @@ internal static class SubtreeWalker
         try
         {
             bool descends = depth < (options.MaxDepth ?? int.MaxValue);
-            Znode? read = options.ReadData || !descends
+            Znode? read = options.ReadData || !descends || options.MaxChildren is not null
                 ? await ReadOneAsync(client, path, options.ReadData, cancellationToken) ?? throw new ZnodeNotFoundException(path)
                 : null;
-            ZnodeChildren? children = read is null || (descends && read.Stat.NumChildren > 0)
+            bool isCrowded = read?.Stat.NumChildren > options.MaxChildren;
+            ZnodeChildren? children = read is null || (descends && !isCrowded && read.Stat.NumChildren > 0)
                 ? await client.GetChildrenAsync(path, cancellationToken)
                 : null;
             IReadOnlyList<Acl> acl = options.ReadAcl ? (await client.GetAclAsync(path, cancellationToken)).Entries : [];

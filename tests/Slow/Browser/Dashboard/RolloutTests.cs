@@ -27,7 +27,7 @@ public sealed class RolloutTests(Chromium chromium)
 
         await window.ShowsAsync("Saved. 1 applied, 1 rejected, 1 unknown.", "#toast");
         await window.ShowsAsync("Prices:Vat is not an Int32", "dialog[open] .bad");
-        await window.ShowsAsync("remote on", "dialog[open] .warn");
+        await window.ShowsAsync($"{Environment.MachineName}/{Environment.ProcessId} remote", "dialog[open] .warn");
         await window.ShowsAsync("1 applied1 rejected1 unknown", ".roots");
 
         hosts.Link.Heal();
@@ -44,5 +44,42 @@ public sealed class RolloutTests(Chromium chromium)
         await window.Button("Purge").ClickAsync();
         await window.Button("Purge history").ClickAsync();
         await window.ShowsAsync("No history");
+    }
+
+    [Fact]
+    public async Task A_rejected_or_ineffective_edit_is_explained_and_can_be_undone()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/Prices/Vat", "19");
+        await using var hosts = new ThreeHosts(site.Server.ConnectionString);
+        await hosts.StartAsync(site.Client);
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
+        IPage page = window.Page;
+
+        await window.Button("Edit Prices:Vat").ClickAsync();
+        await SaveAsync(window, "21%");
+        await window.ShowsAsync("may fail to start", "dialog[open]");
+        await ShopTourTests.SaveAsync(page, "rejected", ColorScheme.Light);
+        await window.Button("Undo").ClickAsync();
+        await window.ShowsAsync("Undone. 3 applied.", "#toast");
+        Assert.Equal("19", (await site.Client.TryGetAsync("/config/Prices/Vat"))!.ReadText());
+
+        await window.Button("Add key").ClickAsync();
+        await page.GetByLabel("Key", new() { Exact = true }).FillAsync("Prices:Vatt");
+        await SaveAsync(window, "21");
+        await window.ShowsAsync("warning", "#toast");
+        await window.ShowsAsync("Prices:Vatt", "dialog[open]");
+        await window.ShowsAsync("Prices:Vatt", ".roots");
+        await ShopTourTests.SaveAsync(page, "warning", ColorScheme.Light);
+        await window.Button("Close").ClickAsync();
+        await window.GoAsync("overview");
+        await window.ShowsAsync("may not have their intended effect");
+    }
+
+    private static async Task SaveAsync(DashboardWindow window, string value)
+    {
+        await window.Page.Locator("textarea").FillAsync(value);
+        await window.Button("Review changes").ClickAsync();
+        await window.Button("Save").ClickAsync();
     }
 }

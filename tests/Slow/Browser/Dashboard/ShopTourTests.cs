@@ -39,7 +39,7 @@ public sealed class ShopTourTests(Chromium chromium)
         foreach ((string route, string expected, string name) in ((string, string, string)[])
         [
             ("overview", "rejected the current values", "overview"),
-            ("locks?sort=waiters", "Orders web-1/412", "locks"),
+            ("locks?sort=waiters", "web-1/412 Orders", "locks"),
             ("locks?path=/locks/inventory/sku-1042", "Waiting", "queue"),
             ("elections", "scheduler-0", "elections"),
             ("services", "2 of 3 available", "services"),

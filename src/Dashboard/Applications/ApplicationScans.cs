@@ -1,0 +1,38 @@
+using System.Text.Json.Nodes;
+using Coordination.Protocol;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The scans for chroots, which the application selector, the jobs and the rollout status share.</summary>
+internal sealed class ApplicationScans(ZnodeReader reader, BackgroundWork work, CoordinationDashboardOptions options)
+{
+    /// <summary>How many applications can be viewed at the same time before their scans replace each other.</summary>
+    public const int MaxViewed = 32;
+
+    private readonly IdleCache<ApplicationScan> _scans = new(work, MaxViewed);
+
+    public ApplicationScan Under(ZnodePath root) =>
+        _scans.GetOrAdd(root, idle => (ApplicationScan)new ApplicationScan(reader, root, options).Start(work, idle));
+
+    /// <returns>The jobs and the state of the scan that found them, or null if there is no result yet.</returns>
+    public async Task<(JobList List, ScanState<ZnodePath> Scan)?> JobsAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        await reader.RequireRootAsync(root, cancellationToken);
+        ApplicationScan scan = Under(root);
+        return await scan.GetAsync(cancellationToken) is { } state
+            ? (await JobList.ReadAsync(reader.Client, scan.JobParents, cancellationToken), state)
+            : null;
+    }
+
+    /// <summary>Builds the view that fills the application selector.</summary>
+    public async Task<JsonObject?> ListAsync(CancellationToken cancellationToken)
+    {
+        ApplicationScan scan = Under(ZnodePath.Root);
+        return await scan.GetAsync(cancellationToken) is not { } state ? null : new()
+        {
+            ["scan"] = ViewJson.Progress(state),
+            ["items"] = ViewJson.List(state.Items.Remove(ZnodePath.Root)
+                .Select(chroot => new JsonObject { ["root"] = chroot.Value, ["name"] = ViewJson.Clip(scan.NameOf(chroot)) })),
+        };
+    }
+}

@@ -1,0 +1,101 @@
+using Coordination.Testing;
+using Microsoft.Playwright;
+
+namespace Coordination.Browser.Tests.Dashboard;
+
+public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
+{
+    private const string Support = "ensemble/people/support/context.json";
+    private const string Billing = "ensemble/apps/billing/context.json";
+
+    private readonly ProductionEnsemble _production = new();
+
+    [Fact]
+    public async Task A_read_only_operator_sees_both_applications_and_an_application_sees_only_itself()
+    {
+        (ProductionApplication orders, ProductionApplication billing) = await _production.StartAsync();
+        await _production.FollowAsync("Give people access");
+        string ordersLabel = $"{Environment.MachineName}/{orders.Process.Id}";
+        string billingLabel = $"{Environment.MachineName}/{billing.Process.Id}";
+
+        await ViewAsOperatorAsync(ordersLabel, billingLabel);
+        await ViewAsApplicationAsync(billingLabel);
+        await EditAsAdministratorAsync(ordersLabel);
+    }
+
+    public ValueTask DisposeAsync() => _production.DisposeAsync();
+
+    private static Task VisitAsync(DashboardWindow window, string tab) => window.Page.Locator("#top").GetByText(tab).ClickAsync();
+
+    private static async Task ShowsAsync(DashboardWindow window, string tab, string picture, params string[] texts)
+    {
+        await VisitAsync(window, tab);
+        await window.ShowsAsync(tab, "h1");
+        foreach (string text in texts)
+            await window.ShowsAsync(text);
+        await ShopTourTests.SaveAsync(window.Page, $"{picture}-{tab}", ColorScheme.Light);
+    }
+
+    private async Task ViewAsOperatorAsync(string orders, string billing)
+    {
+        await using DashboardWindow window = await OpenAsync("--context", Support);
+        await ShowsAsync(window, "Overview", "all", "No problems found", "2 jobs", "2 services, 2 instances", "2 instances reporting");
+        foreach (string tab in (string[])["Locks", "Elections", "Jobs", "Services"])
+            await ShowsAsync(window, tab, "all", orders, billing);
+        await ShowsAsync(window, "Configuration", "all", "billing", "orders");
+
+        await window.Page.Locator("#application").SelectOptionAsync("orders");
+        await window.ShowsAsync("Prices:Vat");
+        await ShowsAsync(window, "Jobs", "orders", "1 job", orders);
+        await ShowsAsync(window, "Znodes", "orders", "x509:CN=orders");
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = "config", Exact = true }).ClickAsync();
+        await window.ShowsAsync("From /apps/orders");
+        Assert.Equal(0, await window.Page.Locator("#content .warn").CountAsync());
+        await window.Page.SetViewportSizeAsync(360, 900);
+        await window.AssertFitsAsync();
+        await ShopTourTests.SaveAsync(window.Page, "inherited", ColorScheme.Dark);
+        Assert.DoesNotContain("incomplete", await _production.SucceedAsync("doctor", "--strict"), StringComparison.Ordinal);
+        await _production.SucceedAsync("doctor", "--strict", "--context", Support);
+    }
+
+    private async Task ViewAsApplicationAsync(string billing)
+    {
+        await using (DashboardWindow window = await OpenAsync("--context", Billing))
+        {
+            await ShowsAsync(window, "Overview", "billing", "No problems found", "1 job", "2 services, 2 instances");
+            await ShowsAsync(window, "Elections", "billing", "1 election", billing);
+        }
+
+        await using DashboardWindow outside = await OpenAsync("--context", Billing, "--server", _production.ConnectionString);
+        await ShowsAsync(outside, "Overview", "denied", "Partly checked", "no permission");
+        Assert.Contains("incomplete", await _production.SucceedAsync("doctor", "--context", Billing), StringComparison.Ordinal);
+    }
+
+    private async Task EditAsAdministratorAsync(string orders)
+    {
+        await using DashboardWindow window = await OpenAsync("--allow-writes");
+        await ShowsAsync(window, "Configuration", "administrator", "orders");
+        await window.Page.Locator("#application").SelectOptionAsync("orders");
+        await window.Button("Edit Prices:Vat").ClickAsync();
+        await window.Page.Locator("textarea").FillAsync("21%");
+        await window.Button("Review changes").ClickAsync();
+        await window.Button("Save").ClickAsync();
+        await window.ShowsAsync($"{orders} orders (rejected)", "dialog[open]");
+        ProcessResult doctor = await _production.RunAsync("doctor", "--strict", "--context", Support);
+        await window.Button("Undo").ClickAsync();
+        await window.ShowsAsync("Undone. 1 applied.", "#toast");
+
+        Assert.Equal(27, doctor.ExitCode);
+        Assert.Contains("/apps/orders/config: 1 instance rejected", doctor.Output, StringComparison.Ordinal);
+        string history = await _production.SucceedAsync("config", "history", "--app", "orders");
+        Assert.Contains(Environment.UserName, history.Split('\n').Single(static line => line.Contains("Undo", StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
+    private async Task<DashboardWindow> OpenAsync(params string[] arguments)
+    {
+        const string Prefix = "Dashboard: ";
+        string line = await _production.Start(["ui", "--port", "0", .. arguments])
+            .WaitForLineAsync(static text => text.StartsWith(Prefix, StringComparison.Ordinal), Hang.Limit);
+        return await DashboardWindow.OpenAsync(chromium, line[Prefix.Length..]);
+    }
+}
