@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Recipes;
 
@@ -79,6 +81,10 @@ internal sealed class JobsCommand : CliCommand
             call.Output.Table(JobFormat.Headers, jobs.Select(JobFormat.Row));
         else
             call.Output.Note($"No jobs under {manager.BasePath}. {JobFormat.LocationHint}");
+
+        ApplicationSurvey survey = await ApplicationSurvey.ReadAsync(await call.ConnectAsync(cancellationToken), cancellationToken);
+        if (survey.Applications.Select(static application => application.Name).ToArray() is [_, ..] names)
+            call.Output.Note($"Each application has its own jobs. To list them, pass --app with one of: {ZnodeOptions.Some(names)}.");
         return ExitCodes.Success;
     }
 

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Recipes;
@@ -35,8 +37,10 @@ internal abstract class ScanCommand : CliCommand
             report = await RecipeInspector.ScanAsync(client, root, options, cancellationToken);
         }
 
-        if (report.Skipped.Contains(root))
+        if (report.Skipped.Contains(root) && report is { Locks: [], Elections: [], Services: [] })
             throw new AccessDeniedException(root);
+        if (NeedsServices)
+            report = await WithSharedServicesAsync(call, root, report, cancellationToken);
         if (report.Skipped.Count > 0)
         {
             call.Output.Warning($"The list may be incomplete. Skipped {Formats.Count(report.Skipped.Count, "znode")} that you may not read: "
@@ -48,12 +52,29 @@ internal abstract class ScanCommand : CliCommand
             call.Output.Json(listing.Json);
         else if (listing.Rows.Count > 0)
             call.Output.Table(listing.Headers, listing.Rows);
+        else if (report.Skipped.Count > 0)
+            call.Output.Note($"No {Subject} in the znodes that you may read under {root}.");
         else
             call.Output.Note($"No {Subject} under {root}.{NameHint(call.Get(_path))}");
         return ExitCodes.Success;
     }
 
     protected abstract Listing List(RecipeReport report);
+
+    /// <summary>Lists each shared instance once. A scan of a whole chroot also gets the shared services, which are outside it.</summary>
+    private static async Task<RecipeReport> WithSharedServicesAsync(
+        Invocation call, ZnodePath root, RecipeReport report, CancellationToken cancellationToken)
+    {
+        ZnodePath path = ApplicationRegistry.ServicesPath;
+        RecipeReport shared = root.IsRoot && (await call.Connection.GetSettingsAsync(cancellationToken)).HasChroot
+            ? await RecipeInspector.ScanAsync(await call.Connection.ConnectWithoutChrootAsync(cancellationToken), path, null, cancellationToken)
+            : new() { Services = [.. report.Services.Where(service => service.Path.IsAtOrBelow(path))] };
+        return report with
+        {
+            Services = [.. SharedInstances.Merge(shared.Services, report.Services).OrderBy(static service => service.Path)],
+            Skipped = [.. report.Skipped, .. shared.Skipped],
+        };
+    }
 
     /// <summary>
     /// Returns a hint if the argument looks like a name instead of a znode path. Without the hint, a user who passed a lock's name could

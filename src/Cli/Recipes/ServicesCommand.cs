@@ -12,13 +12,14 @@ internal sealed class ServicesCommand() : ScanCommand(
 
     protected override Listing List(RecipeReport report) => new(
         report.Services.Select(static service => new { service.Name, service.Path, Instances = service.Instances.Select(Json) }),
-        ["Service", "Instance", "Address", "State", "Age", "Path"],
+        ["Service", "Instance", "Address", "State", "Age", "Path", "Process"],
         [.. report.Services.SelectMany(static service => service.Instances, Row)]);
 
     private static string?[] Row(ServiceDescription service, InstanceDescription found) =>
     [
         service.Name, found.Instance.Id, found.Instance.ToUri()?.OriginalString ?? found.Instance.Address,
         found.IsAvailable ? "up" : "disabled", Formats.Duration(DateTimeOffset.UtcNow - found.Since), service.Path.Value,
+        found.Instance.Process,
     ];
 
     private static object Json(InstanceDescription found) => new
@@ -32,5 +33,6 @@ internal sealed class ServicesCommand() : ScanCommand(
         Since = Formats.Time(found.Since),
         Session = found.SessionId == 0 ? null : Formats.Hex(found.SessionId),
         Payload = found.Instance.Payload is { } payload ? JsonNode.Parse(payload.Json) : null,
+        found.Instance.Process,
     };
 }

@@ -51,6 +51,23 @@ public sealed class DoctorApplicationTests
         Assert.Contains(found["warning applications"], static message => message.Contains("/closed/orders", StringComparison.Ordinal));
         Assert.Contains("incomplete", (await tool.RunAsync("doctor")).Lines[^1], StringComparison.Ordinal);
         Assert.Contains("/closed/orders/services", (await tool.SucceedAsync("services")).Output, StringComparison.Ordinal);
+        (await tool.RunAsync("locks")).Expect(ExitCodes.Success, "in the znodes that you may read");
+        (await tool.RunAsync("jobs")).Expect(ExitCodes.Success, "--app with one of: orders");
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/apps/orders")]
+    [InlineData("/apps/billing")]
+    public async Task A_shared_instance_is_listed_once_from_any_chroot(string chroot)
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        foreach (string parent in (string[])["/apps/:services", "/apps/orders/services"])
+            await CreateAsync(tool, $"{parent}/orders/one", """{"name":"orders","registrationTimeUTC":1}""");
+
+        CommandResult listed = await tool.SucceedAsync("services", "--json", "--server", tool.Server.ConnectionString + chroot);
+
+        Assert.Equal("/apps/:services/orders", Assert.Single(listed.Json.EnumerateArray()).GetProperty("path").GetString());
     }
 
     [Fact]
