@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Coordination.Recipes;
 
 namespace Coordination.Cli;
 
@@ -84,25 +85,8 @@ internal static class Typos
         return nearest is null ? null : $" Did you mean {string.Join(" or ", nearest)}?";
 
         int? Rank(string name) =>
-            Math.Abs(name.Length - text.Length) <= limit && Distance(text, name) is var edits && edits <= limit ? edits
+            Math.Abs(name.Length - text.Length) <= limit && EditDistance.Between(text, name) is var edits && edits <= limit ? edits
             : text.Length >= 3 && name.StartsWith(text, StringComparison.Ordinal) ? limit + 1
             : null;
-    }
-
-    /// <summary>Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters.</summary>
-    private static int Distance(string from, string to)
-    {
-        int[][] edits = [.. Enumerable.Range(0, from.Length + 1).Select(i => Enumerable.Range(i, to.Length + 1).ToArray())];
-        for (int i = 1; i <= from.Length; i++)
-        {
-            for (int j = 1; j <= to.Length; j++)
-            {
-                edits[i][j] = Math.Min(Math.Min(edits[i - 1][j], edits[i][j - 1]) + 1, edits[i - 1][j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1));
-                if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
-                    edits[i][j] = Math.Min(edits[i][j], edits[i - 2][j - 2] + 1);
-            }
-        }
-
-        return edits[from.Length][to.Length];
     }
 }

@@ -68,7 +68,7 @@ internal sealed partial class ConfigurationLog
     public void ReportFailed(string root, string path, Exception exception) => Write(l => LogReportFailed(l, root, path, exception));
 
     [LoggerMessage(3208, LogLevel.Warning, "The new configuration for {Options} is invalid. Keeping the last valid values. {Reason}")]
-    public static partial void LogInvalidOptions(ILogger logger, string options, string reason, Exception exception);
+    public static partial void LogInvalidOptions(ILogger logger, string options, string reason, Exception? exception);
 
     private void WriteOnce(string problem, Action<ILogger> line)
     {

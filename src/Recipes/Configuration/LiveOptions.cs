@@ -27,38 +27,37 @@ internal sealed record LiveOptionsBinding(Type Type, string Name, string Section
 
 /// <summary>Creates options through <see cref="LiveOptions{TOptions}"/> if <c>AddLiveOptions</c> registered their name.</summary>
 internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>
-    : IOptionsFactory<TOptions>
+    : ConsistentOptionsFactory<TOptions>
     where TOptions : class
 {
-    private readonly ConsistentOptionsFactory<TOptions> _factory;
-
     public LiveOptionsFactory(
         IEnumerable<LiveOptionsBinding> bindings,
         IEnumerable<IConfigureOptions<TOptions>> setups,
         IEnumerable<IPostConfigureOptions<TOptions>> postConfigures,
         IEnumerable<IValidateOptions<TOptions>> validations,
         IEnumerable<IOptionsChangeTokenSource<TOptions>> sources,
+        OptionsChecks checks,
         ILogger logger)
+        : base(setups, postConfigures, validations, checks)
     {
-        _factory = new(setups, postConfigures, validations);
-        string[] messages = [.. validations.OfType<ValidateOptions<TOptions>>().Select(static validation => validation.FailureMessage)];
+        string[] messages = [.. FixedMessages];
         Instances = bindings.Where(static binding => binding.Type == typeof(TOptions))
             .GroupBy(static binding => binding.Name, static binding => binding.Section, StringComparer.Ordinal)
             .ToDictionary(
                 static named => named.Key,
-                named => new LiveOptions<TOptions>(named.Key, _factory, sources, messages, logger) { Sections = named },
+                named => new LiveOptions<TOptions>(named.Key, base.Create, sources, messages, logger) { Sections = named },
                 StringComparer.Ordinal);
     }
 
     public Dictionary<string, LiveOptions<TOptions>> Instances { get; }
 
-    public TOptions Create(string name) => Instances.TryGetValue(name, out LiveOptions<TOptions>? live) ? live.Get() : _factory.Create(name);
+    public override TOptions Create(string name) => Instances.TryGetValue(name, out LiveOptions<TOptions>? live) ? live.Get() : base.Create(name);
 }
 
 /// <summary>Binds one named options instance after each configuration change, and keeps the last valid result.</summary>
 internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
     string name,
-    ConsistentOptionsFactory<TOptions> factory,
+    Func<string, TOptions> create,
     IEnumerable<IOptionsChangeTokenSource<TOptions>> sources,
     string[] fixedMessages,
     ILogger logger) : ILiveOptions
@@ -81,7 +80,7 @@ internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccesse
             Check();
 
             // There are no valid options to fall back on, so bind again to throw the binding or validation error to the caller.
-            return _lastValid ??= factory.Create(name);
+            return _lastValid ??= create(name);
         }
     }
 
@@ -96,7 +95,7 @@ internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccesse
             _tokens = [.. _sources.Select(static source => source.GetChangeToken())];
             try
             {
-                _lastValid = factory.Create(name);
+                _lastValid = create(name);
                 _error = null;
             }
             catch (Exception thrown)

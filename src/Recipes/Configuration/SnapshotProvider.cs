@@ -9,12 +9,20 @@ internal class SnapshotProvider : ConfigurationProvider
 
     public ConfigurationValues Values { get => _values; set => _values = value; }
 
-    public override bool TryGet(string key, out string? value) => SnapshotScope.ValuesOf(this).Keys.TryGetValue(key, out value);
+    public override bool TryGet(string key, out string? value)
+    {
+        SnapshotScope.Current?.Reads?.Add(key);
+        return SnapshotScope.ValuesOf(this).Keys.TryGetValue(key, out value);
+    }
 
     public override void Set(string key, string? value) => Values = Values.With(key, value);
 
-    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
-        [.. SnapshotScope.ValuesOf(this).ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+    {
+        SnapshotScope.Current?.Reads?.Add(parentPath ?? "");
+        SnapshotScope.Current?.Reads?.HasListed = true;
+        return [.. SnapshotScope.ValuesOf(this).ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];
+    }
 }
 
 /// <summary>Pins each provider's snapshot for the current thread, from the thread's first read until the scope is disposed.</summary>
@@ -23,13 +31,21 @@ internal sealed class SnapshotScope : IDisposable
     private readonly SnapshotScope? _outer = Current;
     private Dictionary<SnapshotProvider, ConfigurationValues>? _pinned;
 
-    public SnapshotScope() => Current = this;
+    /// <param name="earlier">A disposed scope whose snapshots to use again, or null.</param>
+    public SnapshotScope(SnapshotScope? earlier = null)
+    {
+        _pinned = earlier?._pinned is { } pinned ? new(pinned) : null;
+        Current = this;
+    }
+
+    /// <summary>Receives the paths that the thread reads, if it is set.</summary>
+    public KeyReads? Reads { get; set; }
 
     /// <summary>Whether every snapshot that was read is still the latest.</summary>
     public bool IsLatest => _pinned?.All(static pair => ReferenceEquals(pair.Key.Values, pair.Value)) ?? true;
 
     [field: ThreadStatic]
-    private static SnapshotScope? Current { get; set; }
+    public static SnapshotScope? Current { get; private set; }
 
     public static ConfigurationValues ValuesOf(SnapshotProvider provider)
     {

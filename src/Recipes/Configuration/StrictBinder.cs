@@ -1,6 +1,4 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
 
@@ -39,40 +37,14 @@ internal sealed class StrictBinder
         (custom ?? binder._bind)(section, options);
     }
 
-    private static bool IsScalar(Type type) => type == typeof(byte[]) || TypeDescriptor.GetConverter(type).CanConvertFrom(typeof(string));
-
-    /// <returns>The key and value types of a dictionary, the element type of another collection, or null.</returns>
-    private static Type[]? ElementTypesOf(Type type)
-    {
-        return ArgumentsOf(typeof(IDictionary<,>)) ?? ArgumentsOf(typeof(IReadOnlyDictionary<,>))
-            ?? ArgumentsOf(type.IsInterface ? typeof(IEnumerable<>) : typeof(ICollection<>));
-
-        Type[]? ArgumentsOf(Type definition) => type.GetInterfaces().Prepend(type)
-            .FirstOrDefault(candidate => candidate.IsGenericType && candidate.GetGenericTypeDefinition() == definition)?.GenericTypeArguments;
-    }
-
-    private static bool IsKey(string name, Type type)
-    {
-        try
-        {
-            if (type.IsEnum || type.IsPrimitive)
-                _ = type.IsEnum ? Enum.Parse(type, name, ignoreCase: true) : Convert.ChangeType(name, type, CultureInfo.InvariantCulture);
-            return true;
-        }
-        catch (Exception e) when (e is ArgumentException or FormatException or OverflowException)
-        {
-            return false;
-        }
-    }
-
     /// <returns>Whether the section holds only empty strings, which is how empty znodes appear in the configuration.</returns>
     private bool Visit(IConfigurationSection section, Type type, bool isElement)
     {
-        if (_error is not null || type == typeof(object) || typeof(IConfiguration).IsAssignableFrom(type))
+        if (_error is not null || BindableType.TakesAnything(type))
             return false;
 
         string? value = section.Value;
-        bool isScalar = IsScalar(type);
+        bool isScalar = BindableType.IsScalar(type);
         if (isScalar && value is not null)
         {
             CheckBinding(section, type);
@@ -80,7 +52,7 @@ internal sealed class StrictBinder
         }
 
         type = Nullable.GetUnderlyingType(type) ?? type;
-        bool isCollection = ElementTypesOf(type) is not null;
+        bool isCollection = BindableType.ElementTypesOf(type) is not null;
         if (!section.GetChildren().Any())
         {
             if (!string.IsNullOrEmpty(value))
@@ -88,7 +60,7 @@ internal sealed class StrictBinder
             return value is "" && !isCollection;
         }
 
-        if (isScalar && (type.IsValueType || type == typeof(string) || type == typeof(Uri)) && !type.GetProperties().Any(static p => p.CanWrite))
+        if (BindableType.IsSingleValue(type))
         {
             _error = ConfigurationRejection.Unbindable($"{section.Path} is a section, but must be a single value.");
             return false;
@@ -106,11 +78,11 @@ internal sealed class StrictBinder
     /// <returns>Whether all children of the section hold only empty strings, which is how empty znodes appear.</returns>
     private bool VisitChildren(IConfiguration section, Type type)
     {
-        if (ElementTypesOf(type) is { } types)
+        if (BindableType.ElementTypesOf(type) is { } types)
         {
             foreach (IConfigurationSection child in section.GetChildren())
             {
-                if (types is [var key, _] && !IsKey(child.Key, key))
+                if (types is [var key, _] && !BindableType.IsKey(child.Key, key))
                     _error ??= ConfigurationRejection.Unbindable($"The name of {child.Path} is not {ConfigurationRejection.WithArticle(key.Name)}.");
                 else if (Visit(child, types[^1], isElement: true))
                     _emptyElements.Add(child.Path);
@@ -120,14 +92,10 @@ internal sealed class StrictBinder
         }
 
         int emptyChildren = 0;
-        foreach (PropertyInfo property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance))
+        foreach (PropertyInfo property in BindableType.PropertiesOf(type))
         {
-            string name = property.GetCustomAttribute<ConfigurationKeyNameAttribute>()?.Name ?? property.Name;
-            if (property.GetMethod is { IsPublic: true } && property.GetIndexParameters().Length == 0
-                && Visit(section.GetSection(name), property.PropertyType, isElement: false))
-            {
+            if (Visit(section.GetSection(BindableType.KeyOf(property)), property.PropertyType, isElement: false))
                 emptyChildren++;
-            }
         }
 
         return emptyChildren > 0 && emptyChildren == section.GetChildren().Count();

@@ -169,6 +169,7 @@ public static class CoordinationConfigurationBuilderExtensions
                 s.GetServices<IPostConfigureOptions<TOptions>>(),
                 s.GetServices<IValidateOptions<TOptions>>(),
                 s.GetServices<IOptionsChangeTokenSource<TOptions>>(),
+                s.GetRequiredService<OptionsChecks>(),
                 s.RecipesLog()));
             services.AddSingleton<IOptionsFactory<TOptions>>(static s => s.GetRequiredService<LiveOptionsFactory<TOptions>>());
         }

@@ -20,6 +20,7 @@ public static class CoordinationOptionsExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions();
+        services.TryAddSingleton(provider => new OptionsChecks(services, provider));
         services.Replace(ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(ConsistentOptionsFactory<>)));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogHandover>());
         return services;

@@ -57,6 +57,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         services.AddCoordinationLiveOptions();
         services.TryAddSingleton(new KnownViolations());
+        services.AddSingleton<IConfigurationCheck>(static provider => provider.GetRequiredService<OptionsChecks>().Start());
         services.AddSingleton(static provider => new HostConfiguration(provider));
         services.AddHealthChecks().Add(
             new(HealthCheckName, static provider => provider.GetRequiredService<HostConfiguration>(), HealthStatus.Degraded, tags: null));

@@ -48,6 +48,8 @@ internal sealed class StatusReporter(
     private async Task RunAsync()
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        using var loop = new BackgroundLoop(
+            client, source.Time, $"Reporting the status of {source.Root}", e => log.ReportFailed(source.Root, _path.Parent.Value, e));
         try
         {
             using IDisposable sessions = client.SessionChanges.Subscribe(_ => Wake(), static _ => { }, Dispose);
@@ -55,20 +57,25 @@ internal sealed class StatusReporter(
             {
                 // Building the report takes a lock that is held while change listeners run, so leave the client's I/O thread first.
                 await Task.Yield();
-                bool hasSent = await ReportAsync(_stop.Token);
-                _firstAttempt.Set();
-                if (hasSent)
+                if (await loop.RetryAsync(AttemptAsync, _stop.Token))
                     await Task.Delay(Interval, source.Time, _stop.Token);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        catch (Exception e) when (e is OperationCanceledException || BackgroundLoop.IsClientClosed(e))
         {
             await RemoveAsync();
         }
-        catch (Exception e)
+        finally
         {
-            log.ReportFailed(source.Root, _path.Parent.Value, e);
-            await RemoveAsync();
+            _firstAttempt.Set();
+        }
+    }
+
+    private async Task<bool> AttemptAsync()
+    {
+        try
+        {
+            return await ReportAsync(_stop.Token);
         }
         finally
         {
@@ -83,6 +90,8 @@ internal sealed class StatusReporter(
         if (describe()?.ToJson() is not { } data || (session == _sent.Session && data.AsSpan().SequenceEqual(_sent.Data)))
             return false;
 
+        // A write that fails may have been applied, so the next report is then sent even if it equals the previous one.
+        _sent = ([], 0);
         try
         {
             await WriteAsync(data, stop);
@@ -90,8 +99,6 @@ internal sealed class StatusReporter(
         }
         catch (CoordinationException e) when (IsTransient(e))
         {
-            // The write may have been applied, so the next report is sent even if it equals the previous one.
-            _sent = ([], 0);
             Wake();
         }
         catch (CoordinationException e)
@@ -138,7 +145,7 @@ internal sealed class StatusReporter(
             if (_owner != 0)
                 await client.DeleteAsync(_path, expectedVersion: null, options: null, CancellationToken.None);
         }
-        catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception)
         {
             // The end of the session deletes the report.
         }

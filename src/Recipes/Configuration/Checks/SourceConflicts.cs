@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Recipes;
+
+/// <summary>Finds the stored values that another configuration source overrides or extends.</summary>
+internal static class SourceConflicts
+{
+    public static IEnumerable<ConfigurationWarning> Find(ConfigurationValues stored, IConfiguration configuration) =>
+        Overridden(stored, configuration).Concat(ExtendedLists(stored, configuration));
+
+    private static IEnumerable<ConfigurationWarning> Overridden(ConfigurationValues stored, IConfiguration configuration) =>
+        from pair in stored.Keys
+        where (configuration[pair.Key] ?? "") != (pair.Value ?? "")
+        let winner = (configuration as IConfigurationRoot)?.Providers.LastOrDefault(provider => provider.TryGet(pair.Key, out _))
+
+        // A provider that wraps this one, for example to decrypt its values, is the only one that has the key.
+        where winner is null || ((IConfigurationRoot)configuration).Providers.Count(provider => provider.TryGet(pair.Key, out _)) > 1
+        select new ConfigurationWarning(
+            pair.Key, $"'{pair.Key}' has no effect, because a later source overrides it: {NameOf(winner)}. Remove the key from that source.");
+
+    private static IEnumerable<ConfigurationWarning> ExtendedLists(ConfigurationValues stored, IConfiguration configuration) =>
+        from list in stored.Keys.SelectMany(static pair => ListsOf(pair.Key, pair.Value)).Distinct(StringComparer.OrdinalIgnoreCase)
+        let elements = configuration.GetSection(list).GetChildren().Select(static element => element.Key).ToArray()
+        where elements is ["0", ..] && elements.All(static name => name.All(char.IsAsciiDigit))
+        let foreign = elements.Except(stored.ChildrenOf(list), StringComparer.Ordinal).FirstOrDefault()
+        where foreign is not null
+        select new ConfigurationWarning(
+            list,
+            $"The list '{list}' also has '{list}:{foreign}' from another source, because .NET merges lists by position. "
+            + $"Remove it there, or set {nameof(CoordinationConfigurationSource.ReplaceLists)} in AddConfiguration.");
+
+    /// <summary>Returns the lists whose first element contains a key, and the key itself if it can be an empty list.</summary>
+    private static IEnumerable<string> ListsOf(string key, string? value) => KeyReads.AncestorsOf(key).Prepend(key)
+        .Where(static path => path.EndsWith(":0", StringComparison.Ordinal))
+        .Select(KeyReads.ParentOf)
+        .Concat(string.IsNullOrEmpty(value) ? [key] : []);
+
+    /// <summary>Uses only the type of an unknown provider, whose description could contain a secret.</summary>
+    private static string? NameOf(IConfigurationProvider? provider) =>
+        provider is FileConfigurationProvider or CoordinationConfigurationProvider ? provider.ToString() : provider?.GetType().Name;
+}
