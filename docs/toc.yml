@@ -11,6 +11,7 @@
     - href: sdk/guarantees.md
     - href: sdk/changing-configuration.md
     - href: sdk/testing.md
+    - href: sdk/hosting.md
     - href: sdk/inspection.md
     - href: sdk/analyzers.md
     - href: sdk/samples.md
@@ -23,6 +24,7 @@
     - href: recipes/locks.md
     - href: recipes/leadership.md
     - href: recipes/configuration.md
+    - href: recipes/configuration-checks.md
     - href: recipes/discovery.md
     - href: recipes/values.md
     - href: recipes/jobs.md
@@ -47,6 +49,7 @@
     - href: cli/znodes.md
     - href: cli/recipes.md
     - href: cli/config.md
+    - href: cli/applications.md
     - href: cli/servers.md
     - href: cli/ensembles.md
     - href: cli/shell.md
@@ -108,3 +111,4 @@
     - href: decisions/0016-restore-is-one-snapshot-file.md
     - href: decisions/0017-fast-locks.md
     - href: decisions/0018-voters-live-on-the-volumes.md
+    - href: decisions/0019-open-znodes-inherit-acls.md
