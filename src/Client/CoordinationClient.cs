@@ -50,7 +50,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         if (_options.SharedServicesPath is { } shared)
         {
             string chroot = endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
-            Session.SharedServices = new(new(this, access.Sharing(shared)), shared, chroot);
+            Session.SharedServices = new(new CoordinationClient(this, access.Sharing(shared)), shared, chroot);
         }
     }
 
