@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Client;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Coordination.Protocol;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -19,6 +20,10 @@ internal sealed class HostedCoordinationServer(
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
+        // The generator starts the host during a build, which must not open a member's data or join its ensemble.
+        if (BuildToolDetection.IsOpenApi)
+            return;
+
         ServerEnvironment environment = new() { Loggers = loggers, Meters = meters };
         _server = await ServerHost.StartAsync(options.Value, environment, cancellationToken);
         _ = StopHostWhenFaultedAsync(_server);

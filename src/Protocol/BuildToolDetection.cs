@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Coordination.Client;
+namespace Coordination.Protocol;
 
 /// <summary>Recognizes build tools by the process's entry assembly, because they load the application as a library.</summary>
 internal static class BuildToolDetection

@@ -1,0 +1,96 @@
+using System.Reflection;
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Integrations.Slow.Tests;
+
+/// <summary>Runs the real <c>dotnet ef</c> and OpenAPI generator on <c>tests/Slow/BuildToolApp</c>.</summary>
+public sealed class BuildToolTests : IAsyncLifetime
+{
+    private static readonly string Configuration = typeof(BuildToolTests).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
+
+    private readonly TempDirectory _files = new();
+    private EmbeddedServer _server = null!;
+    private FaultProxy _proxy = null!;
+
+    public enum Setup
+    {
+        Running,
+        Down,
+        NoConnectionString,
+        MissingCertificate,
+        Embedded,
+        Member,
+    }
+
+    public static TheoryData<Setup> Setups => [.. Enum.GetValues<Setup>()];
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() });
+        _proxy = FaultProxy.Start(_server.ConnectionString);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _proxy.DisposeAsync();
+        await _server.DisposeAsync();
+        _files.Dispose();
+    }
+
+    [Theory]
+    [MemberData(nameof(Setups))]
+    public async Task Dotnet_ef_gets_the_stored_values_or_says_that_it_did_not(Setup setup)
+    {
+        await using CoordinationClient client = TestClient.Create(_server.ConnectionString);
+        await client.CreateOrSetAsync("/config/ConnectionStrings/Db", "Data Source=stored.db");
+        var before = (await client.ExistsAsync("/"), await client.ExistsAsync("/config"));
+        await RunAsync(setup, "tool", "restore");
+
+        string output = await RunAsync(setup, "ef", "dbcontext", "info", "--no-build", "--configuration", Configuration);
+
+        Assert.Contains(setup == Setup.Running ? "stored.db" : "local.db", output, StringComparison.Ordinal);
+        Assert.True(output.Contains("stored configuration", StringComparison.Ordinal) == (setup != Setup.Running), output);
+        Assert.Equal(before, (await client.ExistsAsync("/"), await client.ExistsAsync("/config")));
+    }
+
+    [Theory]
+    [MemberData(nameof(Setups))]
+    public async Task OpenAPI_generation_never_connects(Setup setup)
+    {
+        using var documents = new TempDirectory();
+
+        await RunAsync(
+            setup, "msbuild", "-t:GenerateOpenApiDocuments", "-nodeReuse:false", $"-p:Configuration={Configuration}",
+            $"-p:OpenApiDocumentsDirectory={documents.Path}", $"-p:_OpenApiDocumentsCache={documents.Combine("cache")}");
+
+        string document = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(documents.Path, "*.json")));
+        Assert.Contains("/prices", document, StringComparison.Ordinal);
+        Assert.Equal(0, _proxy.AcceptedConnections);
+    }
+
+    private async Task<string> RunAsync(Setup setup, params string[] arguments)
+    {
+        _proxy.RefusesConnections = setup is Setup.Down or Setup.Member;
+        ProcessResult result = await ProcessRunner.RunAsync("dotnet", arguments, new()
+        {
+            WorkingDirectory = RepositoryRoot.Combine("tests", "Slow", "BuildToolApp"),
+            Environment = new Dictionary<string, string?>(StringComparer.Ordinal)
+            {
+                ["Files"] = _files.Path,
+                ["Embedded"] = setup == Setup.Embedded ? "true" : "false",
+                ["Member"] = setup == Setup.Member ? "true" : "false",
+                ["ConnectionStrings__Db"] = "Data Source=local.db",
+                ["ConnectionStrings__Coordination"] = setup == Setup.NoConnectionString ? null : _proxy.ConnectionString,
+                ["Coordination__WaitForConnectionAtStart"] = "true",
+                ["Coordination__Tls__Enabled"] = setup == Setup.MissingCertificate ? "true" : null,
+                ["Coordination__Tls__CertificateFile"] = setup == Setup.MissingCertificate ? _files.Combine("shop.pem") : null,
+            },
+        });
+        Assert.True(result.ExitCode == 0, result.Everything);
+        Assert.Empty(Directory.GetFileSystemEntries(_files.Path));
+        return result.Everything;
+    }
+}
