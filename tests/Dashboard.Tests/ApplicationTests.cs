@@ -55,6 +55,16 @@ public sealed class ApplicationTests
         Assert.Contains("does not exist", (await site.ReplyAsync("locks?app=/typo", static reply => reply["error"] is not null)).ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_unreadable_root_is_not_taken_for_an_empty_tree()
+    {
+        await using Site site = await Site.StartAsync();
+        await site.Client.SetAclAsync("/", Foreign);
+
+        Assert.All(await AreasAsync(site, ""), static area => Assert.EndsWith(": /", (string?)area["note"], StringComparison.Ordinal));
+        Assert.True((bool)(await site.ViewAsync("znode"))["isDenied"]!);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("?app=/apps/orders")]

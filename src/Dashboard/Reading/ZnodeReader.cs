@@ -23,11 +23,8 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
 
     public ICoordinationClient Client => client;
 
-    /// <summary>
-    /// Whether access to the znode's stat was denied, which this class represents as an all-zero stat. The root and two built-in znodes are
-    /// excluded, because their real stat can be all zeros.
-    /// </summary>
-    public static bool IsDenied(Znode znode) => znode.Stat == default && znode.Path.Value is not ("/" or "/zookeeper/quota" or "/zookeeper/config");
+    /// <summary>Whether access to the znode's stat was denied.</summary>
+    public static bool IsDenied(Znode znode) => znode.Stat == DeniedStat(znode.Path);
 
     /// <summary>Reads the metadata of up to <see cref="BatchSize"/> znodes. Those that do not exist are left out.</summary>
     public async Task<List<Znode>> StatAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken) =>
@@ -41,7 +38,7 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
         }
         catch (AccessDeniedException)
         {
-            return new(path, ReadOnlyMemory<byte>.Empty, Stat: default);
+            return new(path, ReadOnlyMemory<byte>.Empty, DeniedStat(path));
         }
     }
 
@@ -106,6 +103,10 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
             throw;
         }
     }
+
+    /// <summary>Stands for a stat that was denied. It is all zeros, except for the built-in znodes, whose real stat can be.</summary>
+    private static ZnodeStat DeniedStat(ZnodePath path) =>
+        path.Value is "/" or "/zookeeper/quota" or "/zookeeper/config" ? default(ZnodeStat) with { NumChildren = -1 } : default;
 
     private async Task<Znode?> GetAsync(Znode znode, CancellationToken cancellationToken)
     {
