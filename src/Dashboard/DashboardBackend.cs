@@ -36,7 +36,11 @@ internal sealed class DashboardBackend
         var znodes = new ZnodeViews(reader, inheritance, _work);
         var history = new HistoryViews(Client, options.ConfigurationPath);
         var overview = new OverviewView(Client, new(Client, scans, applications, inheritance, _work), _work);
-        Editor = new(Client, options.ConfigurationPath, options.Validate, logger, _reads.Clear);
+        Editor = new(Client, options.ConfigurationPath, options.Validate, logger, () =>
+        {
+            searches.ForgetRollouts();
+            _reads.Clear();
+        });
         Jobs = new(Client, options.JobsPath, logger, _reads.Clear);
         Releases = new(reader, scans.IsElection, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)

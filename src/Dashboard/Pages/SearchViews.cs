@@ -60,6 +60,9 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Appli
         };
     }
 
+    /// <summary>Discards the instances' states after a write, because "applied" would refer to the previous values.</summary>
+    public void ForgetRollouts() => _rollouts.Clear();
+
     /// <summary>Matches the search text against the znode's name, or against its whole path if the text contains a slash.</summary>
     private static bool NameMatches(ZnodePath path, SearchTerms terms) =>
         (terms.Text.Contains('/', StringComparison.Ordinal) ? path.Value : path.Name).Contains(terms.Text, StringComparison.OrdinalIgnoreCase);
