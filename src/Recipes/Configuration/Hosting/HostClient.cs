@@ -8,7 +8,9 @@ namespace Coordination.Recipes;
 /// <summary>Gives a source the application's client.</summary>
 internal static class HostClient
 {
-    public static void Connect(IServiceProvider services, CoordinationConfigurationSource source, ConfigurationRegistration registration)
+    /// <returns>The embedded server that the source must start, or null.</returns>
+    public static ICoordinationEndpoint? Connect(
+        IServiceProvider services, CoordinationConfigurationSource source, ConfigurationRegistration registration)
     {
         object? key = registration.ClientKey;
         try
@@ -20,11 +22,11 @@ internal static class HostClient
         {
             // A build machine often lacks the certificates and secrets that the settings name.
             registration.Offline = e;
-            return;
+            return null;
         }
 
         if (source.ConnectionString.Length > 0)
-            return;
+            return null;
 
         ICoordinationEndpoint? server = services.GetKeyedService<ICoordinationEndpoint>(key) ?? services.GetService<ICoordinationEndpoint>();
         if (registration.Tool is not null)
@@ -32,11 +34,11 @@ internal static class HostClient
             registration.Offline = new InvalidOperationException(server is null
                 ? "No server is configured. Set ConnectionStrings:Coordination to use one."
                 : "A build tool does not open the data of an embedded server.");
-            return;
+            return null;
         }
 
         source.ConnectionString = "the embedded server";
         registration.HasTemporaryServer = server is { IsTemporary: true };
-        server?.EnsureStarted();
+        return server;
     }
 }

@@ -156,7 +156,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     {
         ConfigurationRegistration registration = source.Registration;
         registration.Host = this;
-        HostClient.Connect(services, source, registration);
+        HostClient.Connect(services, source, registration)?.EnsureStarted();
         if (registration is { Immediate.Error: { } error, HasTemporaryServer: false })
             ExceptionDispatchInfo.Throw(error);
         registration.Immediate = null;

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -12,13 +11,10 @@ namespace Coordination.Recipes;
 internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Error)
 {
     /// <summary>Reads the values with a temporary client, which has the settings that are registered so far. Nothing is written.</summary>
-    /// <returns>Null if the server is a part of the host, and therefore not running yet.</returns>
+    /// <returns>Null if the client uses an embedded server, which is available only once the host is built.</returns>
     [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Adding a source is synchronous.")]
     public static ImmediateLoad? Run(IServiceCollection registered, IConfiguration configuration, CoordinationConfigurationSource source)
     {
-        if (registered.Any(static service => service.ServiceType == typeof(ICoordinationEndpoint)))
-            return null;
-
         IServiceCollection services = new ServiceCollection();
         foreach (ServiceDescriptor service in registered)
             services.Add(service);
@@ -31,7 +27,9 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Erro
         try
         {
             ConfigurationRegistration temporary = new() { UsesHostClient = true, ClientKey = final.ClientKey, Print = final.Print };
-            HostClient.Connect(container, source, temporary);
+            if (HostClient.Connect(container, source, temporary) is not null)
+                return null;
+
             using var provider = new CoordinationConfigurationProvider(source, temporary);
             provider.Load();
             return new(provider.Values, Error: null);

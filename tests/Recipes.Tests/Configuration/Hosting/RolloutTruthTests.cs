@@ -51,8 +51,8 @@ public sealed class RolloutTruthTests : HostFixture
         HashSet<(RolloutState, bool)> outcomes = [];
         try
         {
-            int rounds = TestScale.Of(quick: 1, middle: 5, full: 50);
-            foreach (Change next in Enumerable.Repeat(Changes, rounds).SelectMany(all => all.OrderBy(_ => random.Next())))
+            int count = TestScale.Of(quick: 25, middle: 3 * Changes.Length, full: 30 * Changes.Length);
+            foreach (Change next in Enumerable.Repeat(Changes, count).SelectMany(all => all.OrderBy(_ => random.Next())).Take(count))
             {
                 if (await ChangeAsync(next) == RolloutState.Applied)
                     continue;

@@ -60,6 +60,22 @@ public sealed class SourceOptionTests : HostFixture
         Assert.Equal("2", builder.Configuration["Db"]);
     }
 
+    [Theory]
+    [InlineData(true, "1")]
+    [InlineData(false, null)]
+    public async Task LoadImmediately_waits_for_Build_only_if_the_client_uses_the_embedded_server(bool hasAddress, string? expected)
+    {
+        await WriteAsync("/config/Db", "1");
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddEmbeddedCoordinationServer().AddCoordination(hasAddress ? Server.ConnectionString : "").UseTestClock()
+            .AddConfiguration("/config", static source => (source.LoadImmediately, source.ConnectTimeout) = (true, Hang.Limit));
+        Assert.Equal(expected, builder.Configuration["Db"]);
+
+        using IHost host = builder.Build();
+
+        Assert.Equal(expected, builder.Configuration["Db"]);
+    }
+
     [Fact]
     public async Task LoadImmediately_uses_the_fallback_file_in_an_outage()
     {
@@ -92,7 +108,7 @@ public sealed class SourceOptionTests : HostFixture
     {
         await WriteAsync("/config", stored);
         HostApplicationBuilder builder = Builder(static source => (source.LoadImmediately, source.Layout) = (true, ConfigurationLayout.JsonDocument));
-        builder.Configuration["ConnectionStrings:Coordination"] = Server.ConnectionString;
+        builder.Services.AddCoordination(static options => options.ConnectionString = "");
         builder.Services.AddEmbeddedCoordinationServer();
 
         using IHost host = builder.Build();
