@@ -11,9 +11,9 @@ internal static class Buckets
     /// <summary>Keys and tags have separate buckets, so that removing one key never removes all entries of a tag.</summary>
     private const int PerKind = 1024;
 
-    public static int OfKey(string key) => (int)(Hash(key) % PerKind);
+    public static int OfKey(ulong hash) => (int)(hash % PerKind);
 
-    public static int OfTag(string tag) => tag == "*" ? All : PerKind + (int)(Hash(tag) % PerKind);
+    public static int OfTag(ulong hash) => PerKind + (int)(hash % PerKind);
 
     public static string NameOf(int bucket) => bucket switch
     {

@@ -5,7 +5,7 @@ public sealed class CacheInvalidationOptions
 {
     /// <summary>
     /// Gets or sets a value indicating whether the cache stays in use while the client is disconnected, although other instances may have
-    /// removed its entries. The default is <see langword="false"/>: every read runs its factory until the client has reconnected.
+    /// removed its entries. The default is <see langword="false"/>: reads bypass the cache until the client has reconnected.
     /// </summary>
     public bool ServeStaleWhileDisconnected { get; set; }
 }

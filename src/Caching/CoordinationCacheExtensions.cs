@@ -17,8 +17,8 @@ public static class CoordinationCacheExtensions
     /// entries of every instance that uses the same path.
     /// </summary>
     /// <remarks>
-    /// You can call <c>AddHybridCache</c> before or after this method, or not at all. While the client is disconnected, removals throw and
-    /// reads bypass the cache.
+    /// You can call <c>AddHybridCache</c> before or after this method, or not at all. While the client is disconnected, reads bypass the
+    /// cache. A removal then throws, but takes effect locally and is published later.
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="path">The path of the znode under which removals are recorded.</param>
@@ -42,27 +42,34 @@ public static class CoordinationCacheExtensions
 
         services.AddOptions<CacheInvalidationOptions>().Configure(options => configure?.Invoke(options));
         services.PostConfigure<HybridCacheOptions>(static options =>
-            options.MaximumKeyLength = int.CreateSaturating((long)options.MaximumKeyLength + InvalidatingCache.SuffixLength));
-        services.AddSingleton(s => new RemovalTracker(
-            clientKey is null ? s.GetRequiredService<ICoordinationClient>() : s.GetRequiredKeyedService<ICoordinationClient>(clientKey),
-            root,
-            s.GetRequiredService<TimeProvider>(),
-            (s.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Caching")));
+            options.MaximumKeyLength = int.CreateSaturating((long)options.MaximumKeyLength + EntryStore.SuffixLength));
+        services.AddSingleton(s => new RemovalTracker(ClientOf(s), root, s.GetRequiredService<TimeProvider>(), LoggerOf(s)));
+        services.AddSingleton(s =>
+            new RemovalQueue(s.GetRequiredService<RemovalTracker>(), ClientOf(s), s.GetRequiredService<TimeProvider>(), LoggerOf(s)));
         services.AddHostedService(static s => new StartupCheck(s));
 
         object innerKey = MoveToPrivateKey(services);
         services.AddSingleton<HybridCache>(s =>
         {
+            HybridCache inner = s.GetRequiredKeyedService<HybridCache>(innerKey);
+            HybridCacheEntryFlags? defaultFlags = s.GetRequiredService<IOptions<HybridCacheOptions>>().Value.DefaultEntryOptions?.Flags;
             var cache = new InvalidatingCache(
-                s.GetRequiredKeyedService<HybridCache>(innerKey),
+                inner,
+                new EntryStore(inner, defaultFlags ?? HybridCacheEntryFlags.None, LoggerOf(s)),
                 s.GetRequiredService<RemovalTracker>(),
-                s.GetRequiredService<IOptions<CacheInvalidationOptions>>().Value.ServeStaleWhileDisconnected,
-                s.GetRequiredService<IOptions<HybridCacheOptions>>().Value.DefaultEntryOptions?.Flags);
+                s.GetRequiredService<RemovalQueue>(),
+                s.GetRequiredService<IOptions<CacheInvalidationOptions>>().Value.ServeStaleWhileDisconnected);
             s.GetRequiredService<RemovalTracker>().Start();
             return cache;
         });
         return builder;
+
+        ICoordinationClient ClientOf(IServiceProvider s) =>
+            clientKey is null ? s.GetRequiredService<ICoordinationClient>() : s.GetRequiredKeyedService<ICoordinationClient>(clientKey);
     }
+
+    private static ILogger LoggerOf(IServiceProvider services) =>
+        (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Caching");
 
     /// <summary>Hides the registered cache behind a private service key. The container still creates and disposes the cache.</summary>
     private static object MoveToPrivateKey(IServiceCollection services)

@@ -21,6 +21,13 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
     /// <summary>The <c>Lost</c> token of the last session that reported a history reset. Session IDs can repeat after a reset.</summary>
     private CancellationToken _resetSession;
 
+    public ZnodePath Root => root;
+
+    public RemovalState State => _state;
+
+    /// <summary>Called whenever the watch has caught up with the servers.</summary>
+    public Action? CaughtUp { get; set; }
+
     public bool IsStarted { get; private set; }
 
     /// <summary>Completes when the buckets are first loaded, or when that has failed or taken too long.</summary>
@@ -33,31 +40,25 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
         _ = Task.Run(() => RunAsync(stop), CancellationToken.None);
     }
 
-    /// <summary>Returns the state to build cache keys from, or null if the cache must be bypassed.</summary>
-    public RemovalState? UsableState(bool allowStale)
-    {
-        RemovalState state = _state;
-        return state.IsLoaded && (allowStale || (state.IsCurrent && !_isReadOnly)) ? state : null;
-    }
+    /// <summary>Returns false if the cache must be bypassed.</summary>
+    public bool IsUsable(RemovalState state, bool allowStale) => state.IsLoaded && (allowStale || (state.IsCurrent && !_isReadOnly));
 
-    /// <summary>Invalidates a bucket. This instance sees the removal before the call returns.</summary>
-    /// <returns>The zxid of the removal, and the state in which it is recorded.</returns>
-    public async Task<(long Zxid, RemovalState State)> RemoveAsync(int bucket, CancellationToken cancellationToken)
+    /// <summary>Writes removals to their bucket. They are in <see cref="State"/> before the call returns.</summary>
+    public async Task PublishAsync(int bucket, PendingRemoval[] removals)
     {
-        string data = bucket == Buckets.All ? Guid.NewGuid().ToString("N") : "";
         int failures = 0;
         while (true)
         {
             RemovalState state = _state;
             try
             {
-                ZnodeStat stat = await WriteAsync(bucket, data, cancellationToken).ConfigureAwait(false);
-                state.Record(bucket, stat.Mzxid, data);
+                (ZnodeStat stat, string data) = await WriteAsync(bucket, removals, _stop.Token).ConfigureAwait(false);
+                state.Record(bucket, stat, data);
 
                 // Write again if _state was replaced during the write. The new state may have missed the write, or the servers' data may
                 // have been reset since.
                 if (state == _state)
-                    return (stat.Mzxid, state);
+                    return;
             }
             catch (OutcomeUnknownException) when (++failures < MaxAttempts)
             {
@@ -74,20 +75,42 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
 
     private ZnodePath PathOf(int bucket) => root / Buckets.NameOf(bucket);
 
-    private async Task<ZnodeStat> WriteAsync(int bucket, string data, CancellationToken cancellationToken)
+    private async Task<(ZnodeStat Stat, string Data)> WriteAsync(int bucket, PendingRemoval[] removals, CancellationToken cancellationToken)
     {
         if (bucket == Buckets.All)
-            return await client.CreateOrSetAsync(PathOf(bucket), data, cancellationToken).ConfigureAwait(false);
+        {
+            string generation = Guid.NewGuid().ToString("N");
+            return (await client.CreateOrSetAsync(PathOf(bucket), generation, cancellationToken), generation);
+        }
 
         while (true)
         {
+            Znode? znode = await client.TryGetAsync(PathOf(bucket), cancellationToken);
+            BucketRecord record = znode is null ? new(0, []) : BucketRecord.Parse(znode.ReadText(), znode.Stat.Mzxid);
+            foreach (PendingRemoval removal in removals)
+            {
+                // After a lost reply, the record can already hold this batch.
+                Removal previous = record.Removals.FirstOrDefault(other => other.Hash == removal.Hash);
+                bool isRepeated = previous.Zxid != 0 && removals.Any(own => own.SetId == previous.SetId);
+                if (!isRepeated)
+                    removal.ReplacedId = previous.SetId;
+                record = record.Add(removal.Hash, removal.SetId);
+            }
+
             try
             {
-                return await client.SetAsync(PathOf(bucket), ReadOnlyMemory<byte>.Empty, null, cancellationToken).ConfigureAwait(false);
+                string data = record.Format();
+                return znode is null
+                    ? (await CreateAsync(bucket, data, cancellationToken), data)
+                    : (await client.SetAsync(PathOf(bucket), data, znode.Stat.Version, cancellationToken), data);
             }
             catch (ZnodeNotFoundException)
             {
-                await CreateAsync(bucket, cancellationToken).ConfigureAwait(false);
+                await PublishAsync(Buckets.All, []);
+            }
+            catch (CoordinationException e) when (e is VersionMismatchException or ZnodeExistsException)
+            {
+                // Another instance wrote first. Add to its record.
             }
         }
     }
@@ -96,31 +119,20 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
     /// Creates a bucket with the ACL of <see cref="Buckets.All"/>, which every instance can read. With this client's default ACL, another
     /// instance might be unable to read the bucket, and would miss its removals.
     /// </summary>
-    private async Task CreateAsync(int bucket, CancellationToken cancellationToken)
+    private async Task<ZnodeStat> CreateAsync(int bucket, string data, CancellationToken cancellationToken)
     {
-        try
+        ZnodeAcl acl = await client.GetAclAsync(PathOf(Buckets.All), cancellationToken);
+        if (acl.Entries.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true))
         {
-            ZnodeAcl acl = await client.GetAclAsync(PathOf(Buckets.All), cancellationToken).ConfigureAwait(false);
-            if (acl.Entries.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true))
-            {
-                // The server masked the ACL's password hashes. Copying them would lock those users out of the bucket permanently.
-                throw new CoordinationException(
-                    ErrorCode.NoAuth,
-                    $"Cannot copy the ACL of {acl.Path} to {PathOf(bucket)}, because the server masks its password hashes. "
-                    + $"Grant this client the ADMIN permission on {acl.Path}.",
-                    acl.Path);
-            }
+            // The server masked the ACL's password hashes. Copying them would lock those users out of the bucket permanently.
+            throw new CoordinationException(
+                ErrorCode.NoAuth,
+                $"Cannot copy the ACL of {acl.Path} to {PathOf(bucket)}, because the server masks its password hashes. "
+                + $"Grant this client the ADMIN permission on {acl.Path}.",
+                acl.Path);
+        }
 
-            await client.CreateAsync(PathOf(bucket), default, new() { Acl = acl.Entries }, cancellationToken).ConfigureAwait(false);
-        }
-        catch (ZnodeNotFoundException)
-        {
-            await RemoveAsync(Buckets.All, cancellationToken).ConfigureAwait(false);
-        }
-        catch (ZnodeExistsException)
-        {
-            // Another caller created it.
-        }
+        return (await client.CreateAsync(PathOf(bucket), data, new CreateOptions { Acl = acl.Entries }, cancellationToken)).Stat;
     }
 
     private async Task RunAsync(CancellationToken stop)
@@ -178,7 +190,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
         _needsGeneration = false;
         try
         {
-            await RemoveAsync(Buckets.All, stop);
+            await PublishAsync(Buckets.All, []);
 
             // Check the read permission explicitly, because the tree watch silently skips znodes that it cannot read.
             await client.TryGetAsync(PathOf(Buckets.All), stop);
@@ -210,13 +222,17 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
                     return true;
                 loop.Succeeded();
                 (state.IsCurrent, state.IsLoaded) = (true, true);
+                CaughtUp?.Invoke();
                 _firstLoad.TrySetResult();
             }
             else if (change.Path != root && Buckets.Parse(change.Path.Name) is { } bucket)
             {
                 if (change.After is not { } znode || znode.Stat.Mzxid < change.Before?.Stat.Mzxid)
                     return true;
-                state.Record(bucket, znode.Stat.Mzxid, znode.ReadText());
+                bool wasRecreated = change.Before is { } before && before.Stat.Czxid != znode.Stat.Czxid;
+                if (wasRecreated)
+                    return true;
+                state.Record(bucket, znode.Stat, znode.ReadText());
             }
         }
 

@@ -69,14 +69,22 @@ internal sealed class SharedCache : IDistributedCache
 {
     private readonly ConcurrentDictionary<string, byte[]> _entries = new();
 
+    public int Bytes => _entries.Values.Sum(static value => value.Length);
+
+    /// <summary>Runs before each write or removal, and can delay or fail it.</summary>
+    public Func<Task> BeforeChange { get; set; } = static () => Task.CompletedTask;
+
     public byte[]? Get(string key) => _entries.GetValueOrDefault(key);
 
     public Task<byte[]?> GetAsync(string key, CancellationToken token = default) => Task.FromResult(Get(key));
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => _entries[key] = value;
 
-    public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
-        Task.FromResult(_entries[key] = value);
+    public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        await BeforeChange();
+        _entries[key] = value;
+    }
 
     public void Refresh(string key) => throw new NotSupportedException();
 
@@ -84,5 +92,9 @@ internal sealed class SharedCache : IDistributedCache
 
     public void Remove(string key) => throw new NotSupportedException();
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => throw new NotSupportedException();
+    public async Task RemoveAsync(string key, CancellationToken token = default)
+    {
+        await BeforeChange();
+        _entries.TryRemove(key, out _);
+    }
 }

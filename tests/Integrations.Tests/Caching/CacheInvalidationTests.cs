@@ -234,7 +234,9 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
         await owner.Client.SetAclAsync("/cache/all", Acl.Open);
         await denied.ApplicationClock.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
         await denied.WaitUntilCachingAsync();
-        Assert.DoesNotContain("/cache", await denied.DescribeHealthAsync(), StringComparison.Ordinal);
+        await Eventually.HoldsAsync(
+            async () => (await denied.DescribeHealthAsync())?.Contains("/cache", StringComparison.Ordinal) != true,
+            static () => "the denied removal is still not published.");
     }
 
     [Fact]
