@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Bench;
 using Coordination.Bench.Backup;
+using Coordination.Bench.Caching;
 using Coordination.Bench.Capacity;
 using Coordination.Bench.Changes;
 using Coordination.Bench.Clients;
@@ -31,6 +32,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     CatchUpCommand.Create(),
     ClientCommand.Create(),
     LocksCommand.Create(),
+    CacheCommand.Create(),
     ChangesCommand.Create(),
     DashboardCommand.Create(),
     BackupCommand.Create(),

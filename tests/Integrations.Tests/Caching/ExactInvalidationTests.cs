@@ -202,6 +202,42 @@ public sealed class ExactInvalidationTests(ServerFixture fixture) : IClassFixtur
         Assert.Equal(("new", "new"), (await first.GetAsync("a", "new"), await started.GetAsync("a", "new")));
     }
 
+    [Fact]
+    public async Task An_entry_has_the_tags_of_the_factory_that_succeeded()
+    {
+        await using CacheInstance instance = await StartAsync();
+        await Assert.ThrowsAsync<IOException>(() => instance.Cache.GetOrCreateAsync<string>("a", static _ => throw new IOException()).AsTask());
+        await instance.GetAsync("a", "old", "red");
+
+        await instance.Cache.RemoveByTagAsync("red");
+
+        Assert.Null(await instance.FindAsync("a"));
+    }
+
+    [Fact]
+    public async Task Concurrent_readers_never_undo_a_change_while_instances_compete_for_one_znode()
+    {
+        await using CacheInstance first = await StartAsync(), second = await StartAsync();
+        _shared.BeforeChange = static async () => await Task.Yield();
+
+        await Task.WhenAll(Neighbors[..4].Select(async (key, index) =>
+        {
+            for (int round = 0; round < 15; round++)
+            {
+                (CacheInstance writer, CacheInstance reader) = (round + index) % 2 == 0 ? (first, second) : (second, first);
+                string value = $"set {round}";
+                await writer.Cache.RemoveAsync(key);
+                Task set = writer.Cache.SetAsync(key, value).AsTask();
+                while (!set.IsCompleted)
+                    await Task.WhenAll(Task.Run(() => reader.GetAsync(key, "loaded")), Task.Run(() => writer.GetAsync(key, "loaded")));
+
+                await set;
+                Assert.Equal(value, await writer.GetAsync(key, "loaded"));
+                await reader.WaitForAsync(key, value);
+            }
+        }));
+    }
+
     private static Task ChangeAsync(CacheInstance instance, string by, string name) => by switch
     {
         "key" => instance.Cache.RemoveAsync(name).AsTask(),
