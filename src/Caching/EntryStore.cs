@@ -9,6 +9,8 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
     /// <summary>The number of characters that are appended to a key.</summary>
     public const int SuffixLength = 18;
 
+    private const HybridCacheEntryFlags Uncached = HybridCacheEntryFlags.DisableLocalCache | HybridCacheEntryFlags.DisableDistributedCache;
+
     private static readonly HybridCacheEntryOptions[] Levels =
         [new() { Flags = HybridCacheEntryFlags.DisableDistributedCache }, new() { Flags = HybridCacheEntryFlags.DisableLocalCache }];
 
@@ -34,6 +36,24 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
 
     public ValueTask<string?> FindAsync(string innerKey, HybridCacheEntryOptions? options, CancellationToken cancellationToken) =>
         ReadAsync(innerKey, static _ => default, AddFlags(options, HybridCacheEntryFlags.DisableUnderlyingData), cancellationToken);
+
+    /// <summary>Runs a factory without caching its value. Concurrent callers with the same key share one run if the inner cache can.</summary>
+    public ValueTask<T> BypassAsync<TState, T>(
+        string? sharedKey,
+        TState state,
+        Func<TState, CancellationToken, ValueTask<T>> factory,
+        HybridCacheEntryOptions? options,
+        CancellationToken cancellationToken)
+    {
+        // Microsoft's cache shares a value that it may not store. FusionCache would run all the factories, one after another.
+        bool canShare = inner.GetType().Assembly == typeof(HybridCacheOptions).Assembly;
+        if (sharedKey is not null && canShare)
+            return inner.GetOrCreateAsync(sharedKey, state, factory, AddFlags(options, Uncached), tags: null, cancellationToken);
+
+        cancellationToken.ThrowIfCancellationRequested();
+        bool isLookupOnly = (options?.Flags ?? defaultFlags).HasFlag(HybridCacheEntryFlags.DisableUnderlyingData);
+        return isLookupOnly ? default : factory(state, cancellationToken);
+    }
 
     /// <summary>Deletes a value from both levels. A failure is only logged, because no reader accepts a removed value.</summary>
     public async Task DeleteValueAsync(string key, ulong id)

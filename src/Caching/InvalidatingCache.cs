@@ -11,8 +11,6 @@ namespace Coordination.Caching;
 internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, RemovalTracker removals, RemovalQueue queue, bool allowStale)
     : HybridCache
 {
-    private const HybridCacheEntryFlags Uncached = HybridCacheEntryFlags.DisableLocalCache | HybridCacheEntryFlags.DisableDistributedCache;
-
     /// <summary>An outdated header in memory is replaced from the distributed cache, and an outdated one there by a new header.</summary>
     private static readonly HybridCacheEntryFlags[] HeaderSources =
     [
@@ -29,9 +27,9 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
         IEnumerable<string>? tags = null,
         CancellationToken cancellationToken = default)
     {
-        // Leave a blank key to the inner cache. A suffix would make it valid, and unrelated callers would share one entry.
+        // Bypass the cache for a blank key. A suffix would make it valid, and unrelated callers would share one entry.
         if (string.IsNullOrWhiteSpace(key))
-            return await inner.GetOrCreateAsync(key, state, factory, options, tags: null, cancellationToken).ConfigureAwait(false);
+            return await store.BypassAsync(sharedKey: null, state, factory, options, cancellationToken).ConfigureAwait(false);
 
         await removals.FirstLoad.WaitAsync(cancellationToken).ConfigureAwait(false);
         var read = new Read(key, Buckets.Hash(key), HashesOf(tags), options, removals.State);
@@ -46,8 +44,7 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
         {
             // Nothing is stored, but callers that know of the same removals share one factory.
             string shared = EntryStore.ValueKey(key, read.Removed.NewHeader(read.Hash, [.. header.Tags, .. read.Tags]).ValueId + (ulong)unpublished);
-            return await inner.GetOrCreateAsync(shared, state, factory, store.AddFlags(options, Uncached), tags: null, cancellationToken)
-                .ConfigureAwait(false);
+            return await store.BypassAsync(shared, state, factory, options, cancellationToken).ConfigureAwait(false);
         }
 
         if (read.Tags.AsSpan().ContainsAnyExcept(header.Tags))
