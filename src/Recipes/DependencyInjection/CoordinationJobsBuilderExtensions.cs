@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -15,7 +16,10 @@ public static class CoordinationJobsBuilderExtensions
     /// <typeparam name="TJob">The job. It is resolved from a new scope for each attempt, and registered as scoped if necessary.</typeparam>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="name">The name of the job. All instances that use this name share the job.</param>
-    /// <param name="cronExpression">Five fields such as <c>0 2 * * *</c>, six with the second first, or a macro such as <c>@daily</c>.</param>
+    /// <param name="cronExpression">
+    /// Five fields such as <c>0 2 * * *</c>, six with the second first, a macro such as <c>@daily</c>, or <c>@manual</c> for a job that only
+    /// runs when it is triggered.
+    /// </param>
     /// <param name="configure">An optional delegate that configures the options.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The name or the schedule is not valid, or the builder already has a job with this name.</exception>
@@ -40,7 +44,10 @@ public static class CoordinationJobsBuilderExtensions
     /// <remarks>An occurrence runs at least once: after a crash or a lost session, it is repeated.</remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="name">The name of the job. All instances that use this name share the job.</param>
-    /// <param name="cronExpression">Five fields such as <c>0 2 * * *</c>, six with the second first, or a macro such as <c>@daily</c>.</param>
+    /// <param name="cronExpression">
+    /// Five fields such as <c>0 2 * * *</c>, six with the second first, a macro such as <c>@daily</c>, or <c>@manual</c> for a job that only
+    /// runs when it is triggered.
+    /// </param>
     /// <param name="job">The work. See <see cref="IScheduledJob.RunAsync"/>.</param>
     /// <param name="configure">An optional delegate that configures the options.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
@@ -135,7 +142,24 @@ public static class CoordinationJobsBuilderExtensions
             return new JobRunner(context, store, schedule with { Zone = options.TimeZone }, options, services.OptionsNamed<LockOptions>(locks), executor);
         });
         builder.Services.AddSingleton(services => services.GetRequiredKeyedService<JobRunner>(own));
+        builder.Services.AddSingleton(services =>
+        {
+            ScheduledJobOptions options = services.OptionsNamed<ScheduledJobOptions>(own);
+            return new JobRegistration(own, key, schedule with { Zone = options.TimeZone }, options);
+        });
+        builder.Services.TryAddKeyedSingleton(key, (services, _) => NewManager(services, key));
+        builder.Services.AddHostedService<JobSettingsReporter>();
         builder.Services.AddHostedService<JobHost>();
         return builder;
+    }
+
+    private static ScheduledJobManager NewManager(IServiceProvider services, object? key)
+    {
+        IEnumerable<JobRegistration> jobs = services.GetServices<JobRegistration>().Where(job => Equals(job.ClientKey, key));
+        string[] paths = [.. jobs.Select(static job => job.Options.BasePath).Distinct(StringComparer.Ordinal)];
+        return paths is [var path]
+            ? new(services.GetRequiredKeyedService<ICoordinationClient>(key), path)
+            : throw new InvalidOperationException(
+                $"The jobs have different base paths ({string.Join(", ", paths)}). Create a ScheduledJobManager for each with its constructor.");
     }
 }

@@ -19,7 +19,11 @@ public sealed class JobScheduleTests
     [Theory]
     [InlineData("30 2 * * *", "2027-03-27 00:00Z", "27 01:30, 28 01:00, 29 00:30")]
     [InlineData("30 2 * * *", "2027-10-30 00:00Z", "30 00:30, 31 00:30, 01 01:30")]
-    [InlineData("30 * * * *", "2027-03-28 00:00Z", "28 00:30, 28 01:00, 28 01:30")]
+    [InlineData("30 * * * *", "2027-03-28 00:00Z", "28 00:30, 28 01:30, 28 02:30")]
+    [InlineData("1 * * * *", "2027-03-28 00:00Z", "28 00:01, 28 01:01, 28 02:01")]
+    [InlineData("0 * * * *", "2027-03-27 23:30Z", "28 00:00, 28 01:00, 28 02:00")]
+    [InlineData("5,35 * * * *", "2027-03-28 00:30Z", "28 00:35, 28 01:05, 28 01:35")]
+    [InlineData("30 */2 * * *", "2027-03-28 00:00Z", "28 01:00, 28 02:30, 28 04:30")]
     [InlineData("30 * * * *", "2027-10-31 00:00Z", "31 00:30, 31 01:30, 31 02:30")]
     public void A_daylight_saving_time_change_neither_skips_nor_repeats_a_scheduled_run(string cron, string from, string expected)
     {

@@ -5,6 +5,8 @@ namespace Coordination.Recipes;
 /// <summary>The times when a job is due (its occurrences): a cron expression, or the multiples of a period since the Unix epoch.</summary>
 internal sealed record JobSchedule
 {
+    private const string Manual = "@manual";
+
     private readonly CronExpression? _cron;
     private readonly TimeSpan _period;
 
@@ -16,6 +18,9 @@ internal sealed record JobSchedule
 
     public string? ZoneId => _cron is null ? null : Zone.Id;
 
+    /// <summary>Whether the job has no occurrences, and runs only when it is triggered.</summary>
+    public bool IsManual => _cron is null && _period == TimeSpan.Zero;
+
     public static JobSchedule Parse(string cronExpression)
     {
         ArgumentNullException.ThrowIfNull(cronExpression);
@@ -25,12 +30,17 @@ internal sealed record JobSchedule
         if (fields is not ([['@', ..]] or { Length: 5 or 6 }))
             throw new ArgumentException($"'{text}' is not a cron expression. {Advice}", nameof(cronExpression));
 
+        // Hangfire's Cron.Never is 31 February.
+        if (text.ToUpperInvariant().Split(' ') is ["@MANUAL"] or [.., "31", "2" or "02" or "FEB", _])
+            return new(Manual, cron: null, TimeSpan.Zero);
+
         try
         {
             var schedule = new JobSchedule(
                 text, CronExpression.Parse(text, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard), TimeSpan.Zero);
             return schedule.After(DateTimeOffset.UnixEpoch) is null
-                ? throw new ArgumentException($"The cron expression '{text}' matches no date.", nameof(cronExpression))
+                ? throw new ArgumentException(
+                    $"The cron expression '{text}' matches no date. For a job that only runs when triggered, write \"{Manual}\".", nameof(cronExpression))
                 : schedule;
         }
         catch (Exception e) when (e is FormatException or MissingSeedException)
@@ -45,9 +55,14 @@ internal sealed record JobSchedule
         : throw new ArgumentOutOfRangeException(nameof(period), period, "The period of a job must be between 1 second and 366 days.");
 
     /// <summary>Returns the first occurrence after a time, or null if there is none.</summary>
-    public DateTimeOffset? After(DateTimeOffset time) => _cron is null
-        ? time.ToUniversalTime().AddTicks(_period.Ticks - ((time - DateTimeOffset.UnixEpoch).Ticks % _period.Ticks))
-        : _cron.GetNextOccurrence(time, Zone)?.ToUniversalTime();
+    public DateTimeOffset? After(DateTimeOffset time)
+    {
+        if (IsManual)
+            return null;
+        if (_cron is null)
+            return time.ToUniversalTime().AddTicks(_period.Ticks - ((time - DateTimeOffset.UnixEpoch).Ticks % _period.Ticks));
+        return _cron.GetNextOccurrence(time, Zone) is { } next ? WithoutExtraRun(_cron, next.ToUniversalTime()) : null;
+    }
 
     /// <summary>
     /// Returns the latest occurrence between <paramref name="first"/> and <paramref name="now"/>. <paramref name="first"/> must itself be
@@ -68,5 +83,18 @@ internal sealed record JobSchedule
         }
 
         return latest;
+    }
+
+    /// <summary>
+    /// Cronos moves a time that daylight saving skips, such as 02:30, to 03:00. That is an extra run if the job is also due at 03:30, which
+    /// is the same instant as 02:30 on the old clock.
+    /// </summary>
+    private DateTimeOffset WithoutExtraRun(CronExpression cron, DateTimeOffset next)
+    {
+        TimeSpan before = Zone.GetUtcOffset(next.AddSeconds(-1));
+        TimeSpan after = Zone.GetUtcOffset(next);
+        return after > before && FirstOnClock(after) is { } regular && regular == FirstOnClock(before) ? new DateTimeOffset(regular) : next;
+
+        DateTime? FirstOnClock(TimeSpan offset) => cron.GetNextOccurrence(next.UtcDateTime + offset, inclusive: true) - offset;
     }
 }
