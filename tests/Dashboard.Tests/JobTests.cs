@@ -21,7 +21,7 @@ public sealed class JobTests
 
         JsonNode run = job["runs"]![0]!;
         Assert.Equal("report 86400000 1000 2000 full", $"{job["name"]} {job["next"]} {run["started"]} {run["duration"]} {run["error"]}");
-        foreach (string action in (string[])["trigger", "pause", "resume"])
+        foreach (string action in (string[])["trigger", "pause", "resume", "cancel", "rerun"])
             Assert.Equal(HttpStatusCode.Forbidden, (await site.PostAsync($"jobs/{action}", new { path = Job })).Status);
         Assert.Equal(0, (await site.Client.ExistsAsync($"{Job}/state"))!.Value.Version);
     }
@@ -42,5 +42,21 @@ public sealed class JobTests
         Assert.Equal(HttpStatusCode.BadRequest, (await site.PostAsync("jobs/pause", new { path = "/other/report" })).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await site.PostAsync("jobs/pause", new { path = $"{Job} " })).Status);
         Assert.Equal(HttpStatusCode.Conflict, (await site.PostAsync("jobs/pause", new { path = $"{Job}2" })).Status);
+    }
+
+    [Fact]
+    public async Task A_rerun_is_shown_as_waiting_until_it_is_canceled()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync($"{Job}/state", Record);
+        await site.CreateAsync($"{Job}/attempts", """{"pending":[]}""");
+        foreach (string? wrong in (string?[])[null, "yesterday", "1970-01-01T00:30:00Z"])
+            Assert.Equal(HttpStatusCode.BadRequest, (await site.PostAsync("jobs/rerun", new { path = Job, scheduled = wrong })).Status);
+
+        await site.PostAsync("jobs/rerun", new { path = Job, scheduled = "1970-01-01T00:00:00.000Z" });
+
+        Assert.Single((await site.ViewAsync("jobs"))["list"]!["items"]![0]!["pending"]!.AsArray());
+        Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("jobs/cancel", new { path = Job })).Status);
+        Assert.Equal(HttpStatusCode.Conflict, (await site.PostAsync("jobs/cancel", new { path = Job })).Status);
     }
 }

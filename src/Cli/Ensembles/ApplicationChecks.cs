@@ -20,7 +20,7 @@ internal static class ApplicationChecks
             if (HealthChecks.Check(job) is { } problem)
             {
                 findings.Add(new(Severity.Warning, "jobs", $"{job.Path}: {problem.Text}",
-                    "See its attempts with 'coordination jobs NAME' and --app or --path. Pause a job that you have retired."));
+                    "See its attempts with 'coordination jobs NAME' and --app or --path. Cancel a run that hangs, and pause a retired job."));
             }
         }
 

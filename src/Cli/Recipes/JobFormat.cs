@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Dashboard;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
@@ -6,6 +7,7 @@ namespace Coordination.Cli.Recipes;
 internal static class JobFormat
 {
     public const string LocationHint = "If the application uses a chroot, add it to --server. If it sets BasePath, pass --path.";
+    public const string NoInstances = "No running instance has this job. The change takes effect when one starts.";
 
     public static readonly string[] Headers = ["Job", "Schedule", "State", "Next run", "Last run", "Outcome", "Duration", "Error"];
 
@@ -24,6 +26,8 @@ internal static class JobFormat
         $"State:      {State(job)}",
         $"Instances:  {job.Instances}",
         $"Next run:   {Time(job.NextRun) ?? "none"}",
+        .. job.PendingRuns.Select(static run =>
+            $"Waiting:    attempt {run.Attempt} for {Time(run.ScheduledTime)}, due {Time(run.RetryTime) ?? "now"}"),
     ];
 
     public static object Json(ScheduledJobStatus job) => new
@@ -35,6 +39,9 @@ internal static class JobFormat
         NextRun = Time(job.NextRun),
         Paused = job.IsPaused,
         Triggered = job.IsTriggered,
+        Canceling = job.IsCancellationRequested,
+        Overrunning = HealthChecks.IsOverrunning(job),
+        Pending = job.PendingRuns.Select(static run => new { Scheduled = Time(run.ScheduledTime), run.Attempt, RetryAt = Time(run.RetryTime) }),
         job.Instances,
         job.Problem,
         Runs = job.Runs.Select(static run => new
@@ -58,7 +65,18 @@ internal static class JobFormat
 
     private static string Schedule(ScheduledJobStatus job) => job.TimeZone is null ? job.Schedule : $"{job.Schedule} ({job.TimeZone})";
 
-    private static string State(ScheduledJobStatus job) => job.Problem is not null
-        ? "unreadable"
-        : (job.IsPaused ? "paused" : "active") + (job.IsTriggered ? ", triggered" : "") + (job.Instances == 0 ? ", no instances" : "");
+    private static string State(ScheduledJobStatus job)
+    {
+        string?[] states =
+        [
+            job.IsPaused ? "paused" : "active",
+            job.IsTriggered ? "triggered" : null,
+            job.IsCancellationRequested ? "canceling" : null,
+            HealthChecks.IsOverrunning(job) ? "overrunning" : null,
+            job.PendingRuns.Any(static run => run.RetryTime is not null) ? "retry waiting" : null,
+            job.PendingRuns.Any(static run => run.RetryTime is null) ? "rerun waiting" : null,
+            job.Instances == 0 ? "no instances" : null,
+        ];
+        return job.Problem is null ? string.Join(", ", states.OfType<string>()) : "unreadable";
+    }
 }

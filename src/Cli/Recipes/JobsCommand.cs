@@ -29,7 +29,7 @@ internal sealed class JobsCommand : CliCommand
         };
         var show = new JobsCommand(path, "show", "List the jobs, or show one with its last ten attempts.", "coordination jobs show report");
         show.Aliases.Add("list");
-        return new(path, "jobs", "Show, trigger, pause and resume scheduled jobs.", "coordination jobs", "coordination jobs trigger report")
+        return new(path, "jobs", "Show and control scheduled jobs.", "coordination jobs", "coordination jobs trigger report")
         {
             path,
             show,
@@ -39,6 +39,8 @@ internal sealed class JobsCommand : CliCommand
                 static (jobs, name, token) => jobs.PauseAsync(name, token)),
             new JobChangeCommand(path, "resume", "Resume a paused job with its next occurrence.", "Resumed",
                 static (jobs, name, token) => jobs.ResumeAsync(name, token)),
+            new JobCancelCommand(path),
+            new JobRerunCommand(path),
         };
     }
 
@@ -124,7 +126,7 @@ internal sealed class JobChangeCommand : CliCommand
         ScheduledJobStatus job = await JobsCommand.FindAsync(manager, call.Get(_name), cancellationToken);
         job = await _change(manager, job.Name, cancellationToken);
         if (job.Instances == 0)
-            call.Output.Warning("No running instance has this job. The change takes effect when one starts.");
+            call.Output.Warning(JobFormat.NoInstances);
         call.Output.Result(JobFormat.Json(job), $"{_done} {job.Name}.");
         return ExitCodes.Success;
     }

@@ -31,21 +31,26 @@ function card(job, root, canWrite, now) {
             !job.problem && h('div', { class: 'tools' },
                 job.isPaused && badge('Paused', 'warn'),
                 job.isTriggered && badge('Triggered', 'info'),
+                job.isOverrunning && badge('Overrunning', 'bad'),
+                job.isCanceling && badge('Canceling', 'warn'),
                 canWrite && actions(job))),
         job.problem ? h('p', null, text(job.problem, 500)) : h('p', null,
             h('code', null, text(job.schedule)), job.timeZone && [' ', muted(text(job.timeZone))], ' · ',
             job.next != null && ['Next run ', time(job.next), muted(job.next > now ? ` (in ${duration(job.next - now)})` : ' (due)'), ' · '],
             job.instances > 0 ? count(job.instances, 'instance') : badge('No instances', 'bad')),
-        job.runs.length > 0 && runs(job));
+        job.pending.map(run => h('p', null, badge(run.retry == null ? 'Rerun waiting' : 'Retry waiting', 'info'),
+            ` Attempt ${run.attempt} for `, time(run.scheduled), run.retry != null && [' is due at ', time(run.retry)])),
+        job.runs.length > 0 && runs(job, canWrite));
 }
 
 const time = value => h('time', { datetime: new Date(value).toISOString() }, new Date(value).toLocaleString());
 
-const runs = job => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance', 'w20'], ['Started', 'number w15'], ['Duration', 'number w12']],
+const runs = (job, canWrite) => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance', 'w20'], ['Started', 'number w15'], ['Duration', 'number w12']],
     job.runs.map(run => ({
-        key: `${run.scheduled} ${run.attempt}`,
+        key: `${run.scheduled} ${run.attempt} ${run.started}`,
         cells: [
-            [time(run.scheduled), run.isManual && muted(' manual')],
+            [time(run.scheduled), run.isManual && muted(' manual'),
+                canWrite && run.outcome !== 'Running' && h('div', null, button('Run again', () => confirmRerun(job, run)))],
             [badge(run.outcome, `dot ${tones[run.outcome]}`), run.attempt > 1 && muted(` attempt ${run.attempt}`),
                 run.hasError && h('div', null, run.error == null ? h('a', { href: link('jobs', { item: job.name, path: job.path }) }, 'Show the error') : text(run.error, 400))],
             processLabel({ identity: run.instance }),
@@ -54,28 +59,41 @@ const runs = job => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance
         ],
     })));
 
+const isUnfinished = job => ['Running', 'Interrupted', 'Lost'].includes(job.runs[0]?.outcome);
+
 const actions = job => [
+    (isUnfinished(job) || job.isTriggered || job.pending.length > 0) && button('Cancel run', () => confirmCancel(job)),
     button('Run now', () => confirmRun(job)),
     job.isPaused
         ? button('Resume job', () => send('resume', job, 'Resumed.').catch(error => toast(error.message)))
         : button('Pause job', () => send('pause', job, 'Paused.').catch(error => toast(error.message))),
 ];
 
-async function send(action, job, done) {
-    const { instances } = await write(`jobs/${action}`, { path: job.path });
+async function send(action, job, done, fields) {
+    const { instances } = await write(`jobs/${action}`, { path: job.path, ...fields });
     toast(instances > 0 ? done : `${done} No running instance has this job.`);
     dispatchEvent(new Event('written'));
 }
 
-/** A run cannot be undone, so one stray click must not start it. */
-function confirmRun(job) {
+const confirmRun = job => ask(job, 'Run', 'Run job', 'This starts one extra run. The schedule does not change.',
+    () => send('trigger', job, 'Run requested.'));
+
+const confirmRerun = (job, run) => ask(job, 'Run', 'Run job', ['This runs the occurrence of ', time(run.scheduled), ' again.'],
+    () => send('rerun', job, 'Run requested.', { scheduled: new Date(run.scheduled).toISOString() }));
+
+const confirmCancel = job => ask(job, 'Stop', 'Stop run',
+    'This cancels the run in progress, or else the runs that are waiting. The schedule does not change.',
+    () => send('cancel', job, 'Cancellation requested.'));
+
+/** Starting or canceling a run cannot be undone, so one stray click must not do it. */
+function ask(job, heading, label, explanation, act) {
     const notes = h('div', { role: 'alert' });
-    const run = event => {
+    const confirm = event => {
         event.target.disabled = true;
-        send('trigger', job, 'Run requested.').then(() => dialog.close(), error => notes.replaceChildren(note('bad', error.message)));
+        act().then(() => dialog.close(), error => notes.replaceChildren(note('bad', error.message)));
     };
-    const cancel = button('Cancel', () => dialog.close());
-    const dialog = openDialog('Run', ownerOf(job.path) ? job.path : job.name, h('p', null, 'This starts one extra run. The schedule does not change.'), notes,
-        h('footer', null, cancel, button('Run job', run, 'danger')));
-    cancel.focus();
+    const close = button('Close', () => dialog.close());
+    const dialog = openDialog(heading, ownerOf(job.path) ? job.path : job.name, h('p', null, explanation), notes,
+        h('footer', null, close, button(label, confirm, 'danger')));
+    close.focus();
 }

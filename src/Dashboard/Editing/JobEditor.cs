@@ -18,6 +18,13 @@ internal sealed class JobEditor(ICoordinationClient client, ZnodePath jobsPath, 
     public Task<JsonObject> ResumeAsync(ZnodeChange change, CancellationToken cancellationToken) =>
         ApplyAsync(change, "resumed", jobs => jobs.ResumeAsync(change.Path.Name, cancellationToken), cancellationToken);
 
+    public Task<JsonObject> CancelAsync(ZnodeChange change, CancellationToken cancellationToken) =>
+        ApplyAsync(change, "canceled", jobs => jobs.CancelAsync(change.Path.Name, cancellationToken), cancellationToken);
+
+    public Task<JsonObject> RerunAsync(ZnodeChange change, CancellationToken cancellationToken) => change.Scheduled is { } time
+        ? ApplyAsync(change, "requested a rerun of", jobs => jobs.RerunAsync(change.Path.Name, time, cancellationToken), cancellationToken)
+        : throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request has no scheduled time.");
+
     private async Task<JsonObject> ApplyAsync(
         ZnodeChange change, string action, Func<ScheduledJobManager, Task<ScheduledJobStatus>> write, CancellationToken cancellationToken)
     {
@@ -33,7 +40,11 @@ internal sealed class JobEditor(ICoordinationClient client, ZnodePath jobsPath, 
         }
         catch (ArgumentException e)
         {
-            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The name of the job is not valid.", e);
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, e.Message, e);
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new RequestRejectedException(StatusCodes.Status409Conflict, e.Message, e);
         }
         finally
         {

@@ -37,6 +37,9 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
     /// <summary>Whether the viewer agreed to roll back even though some writes since that revision are missing from the history.</summary>
     public bool Force { get; init; }
 
+    /// <summary>The occurrence of a job to run again, or null.</summary>
+    public DateTimeOffset? Scheduled { get; init; }
+
     public static async Task<ZnodeChange> ReadAsync(HttpContext context)
     {
         if (context.Request.ContentLength > MaxBodyBytes)
@@ -64,6 +67,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
                     : message,
                 Revision = Field("revision")?.GetInt64(),
                 Force = Field("force")?.GetBoolean() ?? false,
+                Scheduled = Field("scheduled")?.GetDateTimeOffset(),
             };
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)

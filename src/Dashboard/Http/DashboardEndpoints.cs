@@ -41,6 +41,8 @@ internal sealed class DashboardEndpoints
         group.MapPost("/api/jobs/trigger", Write(static (backend, change, token) => backend.Jobs.TriggerAsync(change, token)));
         group.MapPost("/api/jobs/pause", Write(static (backend, change, token) => backend.Jobs.PauseAsync(change, token)));
         group.MapPost("/api/jobs/resume", Write(static (backend, change, token) => backend.Jobs.ResumeAsync(change, token)));
+        group.MapPost("/api/jobs/cancel", Write(static (backend, change, token) => backend.Jobs.CancelAsync(change, token)));
+        group.MapPost("/api/jobs/rerun", Write(static (backend, change, token) => backend.Jobs.RerunAsync(change, token)));
     }
 
     private static async Task SendAsync(HttpContext context, Action<Utf8JsonWriter> write)

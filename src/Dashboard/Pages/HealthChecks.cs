@@ -101,14 +101,21 @@ internal sealed class HealthChecks(
             ? new(service.Name, $"{available} of {Count(service.Instances.Count, "instance")} available.", IsSevere: available == 0) { Path = service.Path.Value }
             : null;
 
+    public static bool IsOverrunning(ScheduledJobStatus job) =>
+        job.Runs is [{ Outcome: ScheduledJobOutcome.Running }, ..] && job.NextRun < DateTimeOffset.UtcNow;
+
     public static Problem? Check(ScheduledJobStatus job)
     {
         ScheduledJobRun? last = job.Runs.FirstOrDefault(static run => run.Outcome is not (ScheduledJobOutcome.Running or ScheduledJobOutcome.Interrupted));
         Problem? problem = job switch
         {
             { Problem: { } unreadable } => new(job.Name, unreadable, IsSevere: false),
+            { IsCancellationRequested: true } => new(job.Name, "The run was asked to stop, but has not ended.", IsSevere: false),
             { IsPaused: true } => null,
             { Instances: 0 } => new(job.Name, "No running instance has this job.", IsSevere: true),
+            _ when IsOverrunning(job) => new(job.Name, "The run has outlasted its next occurrence.", IsSevere: true) { Since = job.NextRun },
+            _ when last is not null && job.PendingRuns.Any(run => run.RetryTime is not null && run.ScheduledTime == last.ScheduledTime) =>
+                new(job.Name, "The last attempt failed. A retry is waiting.", IsSevere: false) { Since = last.StartTime },
             _ when last is { Outcome: not ScheduledJobOutcome.Succeeded } =>
                 new(job.Name, $"The last attempt did not succeed ({last.Outcome}).", IsSevere: true) { Since = last.StartTime },
             { NextRun: { } due, Runs: not [{ Outcome: ScheduledJobOutcome.Running }, ..] } when DateTimeOffset.UtcNow - due > LongWait =>

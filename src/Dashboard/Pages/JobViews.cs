@@ -33,6 +33,14 @@ internal sealed class JobViews(ApplicationScans applications, ZnodePath jobsPath
         ["next"] = job.NextRun?.ToUnixTimeMilliseconds(),
         ["isPaused"] = job.IsPaused,
         ["isTriggered"] = job.IsTriggered,
+        ["isCanceling"] = job.IsCancellationRequested,
+        ["isOverrunning"] = HealthChecks.IsOverrunning(job),
+        ["pending"] = ViewJson.List(job.PendingRuns.Select(static run => new JsonObject
+        {
+            ["scheduled"] = run.ScheduledTime.ToUnixTimeMilliseconds(),
+            ["attempt"] = run.Attempt,
+            ["retry"] = run.RetryTime?.ToUnixTimeMilliseconds(),
+        })),
         ["instances"] = job.Instances,
         ["problem"] = job.Problem,
         ["runs"] = ViewJson.List(job.Runs.Take(isOpen ? int.MaxValue : 1).Select(run => new JsonObject

@@ -1,5 +1,11 @@
 using System.Text.Json;
+using System.Threading.Channels;
 using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Cli.Tests.Recipes;
 
@@ -47,5 +53,57 @@ public sealed class JobsCommandTests
         (await tool.RunAsync("jobs", "trigger", "report")).Expect(ExitCodes.NotFound, "no job 'report' under /scheduled-jobs");
         (await tool.RunAsync("jobs", "trigger", "/own/report")).Expect(ExitCodes.Usage, "without a path");
         Assert.Null(await tool.Client.ExistsAsync("/scheduled-jobs"));
+    }
+
+    [Fact]
+    public async Task An_overrunning_job_is_reported_and_can_be_canceled_and_run_again()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        var time = new FakeTimeProvider();
+        var runs = Channel.CreateUnbounded<(DateTimeOffset Time, TaskCompletionSource End)>();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddCoordination(tool.Variables["COORDINATION_SERVER"]!)
+            .AddScheduledJob("report", "@hourly", RunAsync, options => (options.TimeProvider, options.MaxRetries) = (time, 1));
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        time.Advance(TimeSpan.FromHours(1));
+        (DateTimeOffset scheduled, TaskCompletionSource end) = await runs.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
+
+        await UntilAsync("jobs", "overrunning");
+        await UntilAsync("doctor", "outlasted");
+        (await tool.RunAsync("jobs", "cancel", "report", "--timeout", "0")).Expect(ExitCodes.Timeout, "still runs");
+        end.SetResult();
+        await UntilAsync("jobs", "failed");
+        (await tool.RunAsync("jobs", "cancel", "report")).Expect(ExitCodes.Conflict);
+
+        foreach (string wrong in (string[])["2000-01-01 01:00", "01/01/2000 01:00Z", "01:00Z", "", "2000-01-01T00:30Z"])
+            (await tool.RunAsync("jobs", "rerun", "report", wrong)).Expect(ExitCodes.Usage);
+        (await RerunAsync("2000-01-01 02:00+01:00")).SetResult();
+        await tool.SucceedAsync("jobs", "cancel", "report");
+        Assert.DoesNotContain("running", (await tool.SucceedAsync("jobs")).Output, StringComparison.Ordinal);
+
+        (await RerunAsync("2000-01-01T01:00:00.000Z")).SetException(new IOException("full"));
+        await UntilAsync("jobs", "retry waiting");
+        await UntilAsync("doctor", "A retry is waiting");
+        await host.StopAsync();
+
+        async Task RunAsync(ScheduledJobContext context, CancellationToken token)
+        {
+            var hang = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            runs.Writer.TryWrite((context.ScheduledTime, hang));
+            await hang.Task;
+            await Task.Delay(Timeout.Infinite, token);
+        }
+
+        async Task<TaskCompletionSource> RerunAsync(string text)
+        {
+            await tool.SucceedAsync("jobs", "rerun", "report", text);
+            (DateTimeOffset again, TaskCompletionSource hang) = await runs.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
+            Assert.Equal(scheduled, again);
+            return hang;
+        }
+
+        Task UntilAsync(string command, string text) =>
+            Eventually.HoldsAsync(async () => (await tool.RunAsync(command)).Output.Contains(text, StringComparison.Ordinal), () => text);
     }
 }

@@ -102,6 +102,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunAsync("create /scheduled-jobs", "create /scheduled-jobs/report");
         await _tool.SucceedAsync("create", "/scheduled-jobs/report/state", JobsCommandTests.Record);
         await RunAsync("jobs", "jobs show report", "jobs trigger report", "jobs pause report", "jobs resume report");
+        await RunAsync("""create /scheduled-jobs/report/attempts {"pending":[]}""", "jobs rerun report 2030-01-01T01:00:00Z", "jobs cancel report");
         await RunUntilAsync("config watch --root /config", "}\n");
         await RunUntilAsync("watch /in-log/multi --initial", "}\n");
         await RunUntilAsync("ui --port 0", "}\n");

@@ -156,7 +156,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task The_dashboard_shows_a_jobs_error_as_plain_text_and_can_pause_and_trigger_the_job()
+    public async Task The_dashboard_shows_a_jobs_error_as_plain_text_and_can_control_the_job()
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync("/scheduled-jobs/report/state", """
@@ -176,6 +176,15 @@ public sealed class DashboardTests(Chromium chromium)
         await window.Button("Run job").ClickAsync();
         await window.ShowsAsync("Triggered");
         await window.ShowsAsync("No running instance has this job", "#toast");
+
+        await site.CreateAsync("/scheduled-jobs/report/attempts", """{"pending":[]}""");
+        await window.Button("Run again").ClickAsync();
+        await window.Button("Run job").ClickAsync();
+        await window.ShowsAsync("Rerun waiting");
+        await window.AssertFitsAsync();
+        await window.Button("Cancel run").ClickAsync();
+        await window.Button("Stop run").ClickAsync();
+        await window.ShowsAsync("Cancellation requested", "#toast");
     }
 
     [Fact]
