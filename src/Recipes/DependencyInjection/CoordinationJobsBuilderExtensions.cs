@@ -132,14 +132,14 @@ public static class CoordinationJobsBuilderExtensions
             RecipeContext context = services.Recipes(key);
             ScheduledJobOptions options = services.OptionsNamed<ScheduledJobOptions>(own);
             var store = new JobStore(context, new ZnodePath(options.BasePath) / name);
-            var executor = new JobExecutor(
+            return new JobRunner(
                 context,
                 store,
-                options.GracePeriod,
-                services.GetRequiredService<IServiceScopeFactory>(),
-                services.GetService<IHostApplicationLifetime>(),
-                job);
-            return new JobRunner(context, store, schedule with { Zone = options.TimeZone }, options, services.OptionsNamed<LockOptions>(locks), executor);
+                schedule with { Zone = options.TimeZone },
+                options,
+                services.OptionsNamed<LockOptions>(locks),
+                new(context, store, options, services, job),
+                new(context, store, options.ApplicationName ?? services.GetService<IHostEnvironment>()?.ApplicationName ?? ""));
         });
         builder.Services.AddSingleton(services => services.GetRequiredKeyedService<JobRunner>(own));
         builder.Services.AddSingleton(services =>

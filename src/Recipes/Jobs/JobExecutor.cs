@@ -9,26 +9,30 @@ namespace Coordination.Recipes;
 internal sealed class JobExecutor(
     RecipeContext context,
     JobStore store,
-    TimeSpan gracePeriod,
-    IServiceScopeFactory scopes,
-    IHostApplicationLifetime? lifetime,
+    ScheduledJobOptions options,
+    IServiceProvider services,
     Func<ScheduledJobContext, CancellationToken, Task> job)
 {
     private static readonly ActivitySource Activities = new(CoordinationDiagnostics.ActivitySourceName);
 
+    private readonly IHostApplicationLifetime? _lifetime = services.GetService<IHostApplicationLifetime>();
+    private readonly TimeSpan _gracePeriod = options.GracePeriodIn(JobHost.ShutdownTimeoutOf(services));
+
     private string Name => store.Path.Name;
 
-    public async Task RunAsync(ScheduledJobRun run, IFenced holder, CancellationToken stopping)
+    /// <param name="record">The record in which the attempt was started.</param>
+    public async Task RunAsync(JobRecord record, IFenced holder, IObservable<JobView?> views, CancellationToken stopping)
     {
+        ScheduledJobRun run = record.Runs[0];
         Activity? activity = StartActivity(run);
         context.Logger.JobStarted(Name, run.Attempt, run.ScheduledTime, run.FencingToken);
         if (run is { Attempt: 1, IsManual: false })
             context.Metrics.JobStarted(Name, run.StartTime - run.ScheduledTime);
 
         long began = context.Time.GetTimestamp();
-        (ScheduledJobOutcome outcome, Exception? error) = await InvokeAsync(run, holder, stopping);
+        (ScheduledJobOutcome outcome, Exception? error, string? reason) = await InvokeAsync(record, holder, views, stopping);
         TimeSpan duration = context.Time.GetElapsedTime(began);
-        string? message = error is null ? null : JobRecord.Clip($"{error.GetType().Name}: {error.Message}");
+        string? message = reason ?? (error is null ? null : Describe(error));
         if (error is not null)
             context.Logger.JobFailed(Name, run.ScheduledTime, error);
 
@@ -49,6 +53,17 @@ internal sealed class JobExecutor(
         }
     }
 
+    /// <summary>Adds the innermost cause, because an outer message often only says to look there.</summary>
+    private static string Describe(Exception error)
+    {
+        Exception cause = error;
+        while (cause.InnerException is { } inner)
+            cause = inner;
+        return cause == error ? TextOf(error) : $"{TextOf(error)} Caused by {TextOf(cause)}";
+
+        static string TextOf(Exception e) => JobRecord.Clip($"{e.GetType().Name}: {e.Message}");
+    }
+
     private static void Stop(Activity? activity)
     {
         try
@@ -61,18 +76,23 @@ internal sealed class JobExecutor(
         }
     }
 
-    private async Task<(ScheduledJobOutcome Outcome, Exception? Error)> InvokeAsync(ScheduledJobRun run, IFenced holder, CancellationToken stopping)
+    private async Task<(ScheduledJobOutcome Outcome, Exception? Error, string? Reason)> InvokeAsync(
+        JobRecord record, IFenced holder, IObservable<JobView?> views, CancellationToken stopping)
     {
-        // Do not dispose this token source, because the timer may fire while the run ends.
-        var overdue = new CancellationTokenSource();
-        using ITimer grace = context.Time.CreateTimer(
-            static source => _ = ((CancellationTokenSource)source!).CancelAsync(), overdue, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        await using CancellationTokenRegistration stop = stopping.UnsafeRegister(_ => grace.Change(gracePeriod, Timeout.InfiniteTimeSpan), state: null);
-        using CancellationTokenSource work = holder.CreateLinkedTokenSource(overdue.Token);
+        ScheduledJobRun run = record.Runs[0];
+        using var supervisor = new AttemptSupervisor(context, store, run);
+        supervisor.CancelOnShutdown(_gracePeriod, stopping);
+        supervisor.CancelOnRequest(views);
+        if (options.Timeout is { } timeout)
+            supervisor.CancelAfter(timeout, options.TimeProvider ?? context.Time);
+        if (record.Details?.NextOccurrence is { } next)
+            supervisor.ReportOverrun(next, options.TimeProvider ?? context.Time);
+
+        using CancellationTokenSource work = holder.CreateLinkedTokenSource(supervisor.Token);
         Exception? error = null;
         try
         {
-            await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
             var attempt = new ScheduledJobContext
             {
                 Name = Name,
@@ -84,6 +104,8 @@ internal sealed class JobExecutor(
             };
             work.Token.ThrowIfCancellationRequested();
             await job(attempt, work.Token);
+            if (!IsCanceled())
+                return (ScheduledJobOutcome.Succeeded, null, null);
         }
         catch (Exception e)
         {
@@ -91,25 +113,30 @@ internal sealed class JobExecutor(
         }
 
         // A job that returns after cancellation may have stopped early, so it does not count as complete.
-        if (work.IsCancellationRequested || holder.HandleLostToken.IsCancellationRequested)
-            return (ScheduledJobOutcome.Interrupted, error is OperationCanceledException ? null : error);
+        if (IsCanceled())
+        {
+            string? reason = supervisor.Failure;
+            return (reason is null ? ScheduledJobOutcome.Interrupted : ScheduledJobOutcome.Failed, error is OperationCanceledException ? null : error, reason);
+        }
 
         // A failure during shutdown is probably caused by a stopped dependency, so it counts as an interruption. Check ApplicationStopping
         // too, because the job can see that token canceled before the cancellation reaches the stopping token.
-        bool isStopping = stopping.IsCancellationRequested || lifetime?.ApplicationStopping.IsCancellationRequested == true;
-        return (error is null ? ScheduledJobOutcome.Succeeded
-            : isStopping ? ScheduledJobOutcome.Interrupted
-            : ScheduledJobOutcome.Failed, error);
+        bool isStopping = stopping.IsCancellationRequested || _lifetime?.ApplicationStopping.IsCancellationRequested == true;
+        return (isStopping ? ScheduledJobOutcome.Interrupted : ScheduledJobOutcome.Failed, error, null);
+
+        bool IsCanceled() => work.IsCancellationRequested || holder.HandleLostToken.IsCancellationRequested;
     }
 
-    /// <returns>False if the lock was lost. The next holder then records the attempt as lost.</returns>
+    /// <returns>False if the attempt counts as lost.</returns>
     private async Task<bool> TryRecordAsync(ScheduledJobRun ended, IFenced holder)
     {
         try
         {
-            JobRecord? stored = await store.UpdateAsync(
-                holder, record => record?.RunOf(ended.FencingToken) is null ? record : record.WithEndedRun(ended));
-            return stored?.Runs.Any(run => run.FencingToken == ended.FencingToken && run.Outcome == ended.Outcome) == true;
+            // A finished attempt is recorded even without the lock, so that it is not repeated after an outage.
+            IFenced? guard = ended.Outcome == ScheduledJobOutcome.Interrupted ? holder : null;
+            DateTimeOffset now = options.TimeProvider?.GetUtcNow() ?? ended.StartTime + ended.Duration.GetValueOrDefault();
+            JobRecord? stored = await store.UpdateAsync(guard, record => record is null ? null : JobRules.End(record, ended, now, options));
+            return stored?.Runs.Any(run => run.FencingToken == ended.FencingToken && run.Duration is not null) == true;
         }
         catch (SessionLostException)
         {

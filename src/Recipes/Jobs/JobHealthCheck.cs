@@ -8,6 +8,11 @@ internal sealed class JobHealthCheck(IReadOnlyList<JobRunner> runners) : IHealth
     /// <summary>Describes what is wrong with a job. It omits the exception's message, because health endpoints are often public.</summary>
     public static string? Diagnose(JobRecord record, DateTimeOffset? now)
     {
+        if (record is { Unfinished: { Outcome: ScheduledJobOutcome.Running } slow, Details.NextOccurrence: { } next } && next < now)
+            return $"The run for {slow.ScheduledTime:u} has not ended, and the one for {next:u} is overdue.";
+        if (record.Paused)
+            return null;
+
         ScheduledJobRun? last = record.Runs.FirstOrDefault(static run =>
             run.Outcome is ScheduledJobOutcome.Succeeded or ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned);
         return last?.Outcome switch

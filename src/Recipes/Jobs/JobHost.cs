@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
@@ -12,6 +13,17 @@ internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLi
     // Stop on ApplicationStopping, because other services can take a long time to stop before the host calls this class's StoppingAsync.
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
     private (JobRunner Runner, Task Loop)[] _running = [];
+
+    /// <summary>Reads <c>HostOptions</c> by name, because a reference to its package would force that version on every application.</summary>
+    public static TimeSpan ShutdownTimeoutOf(IServiceProvider services)
+    {
+        const string HostOptions = "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";
+        Type? service = Type.GetType($"Microsoft.Extensions.Options.IOptions`1[[{HostOptions}]], Microsoft.Extensions.Options");
+        object? timeout = service is not null && services.GetService(service) is IOptions<object> options
+            ? Type.GetType(HostOptions)?.GetProperty("ShutdownTimeout")?.GetValue(options.Value)
+            : null;
+        return timeout as TimeSpan? ?? TimeSpan.FromSeconds(30);
+    }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -50,4 +50,17 @@ internal static partial class JobLog
         "Job {Job} waits because its last occurrence {Last:u} is in the future. Synchronize the servers' clocks. "
         + "To restart the schedule now, delete {Path}.")]
     public static partial void JobAhead(this ILogger logger, string job, DateTimeOffset? last, string path);
+
+    [LoggerMessage(3712, LogLevel.Warning, "Job {Job} is giving up its run for {ScheduledTime:u}. {Reason}")]
+    public static partial void JobCanceled(this ILogger logger, string job, DateTimeOffset scheduledTime, string reason);
+
+    [LoggerMessage(3713, LogLevel.Warning,
+        "Job {Job} is still running for {ScheduledTime:u}, so its occurrence {Next:u} cannot start. "
+        + "If it hangs, use 'coordination jobs cancel', and set the option Timeout.")]
+    public static partial void JobOverran(this ILogger logger, string job, DateTimeOffset scheduledTime, DateTimeOffset next);
+
+    [LoggerMessage(3714, LogLevel.Error,
+        "Job {Job} is also registered by the application '{Applications}', so each runs only some of the occurrences. Give them different "
+        + "job names or chroots. If it is the same job, give both the same ScheduledJobOptions.ApplicationName.")]
+    public static partial void JobShared(this ILogger logger, string job, string applications);
 }

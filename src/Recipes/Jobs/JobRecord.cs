@@ -14,6 +14,7 @@ internal sealed record JobRecord(
     int Version, string Schedule, IReadOnlyList<ScheduledJobRun> Runs, string? TimeZone = null, DateTimeOffset? Next = null)
 {
     public const int CurrentVersion = 1;
+    public const string Canceled = "The run was canceled on request.";
 
     private const int MaxRuns = 10;
     private const int MaxTextLength = 300;
@@ -31,8 +32,21 @@ internal sealed record JobRecord(
     /// <summary>How many attempts at the most recent scheduled run ended because their instance crashed or lost the job's lock.</summary>
     public int Losses { get; init; }
 
+    /// <summary>The content of the znode <c>attempts</c>, or null if only release 0.2.0 has run the job.</summary>
+    [JsonIgnore]
+    public JobAttempts? Attempts { get; init; }
+
+    /// <summary>The details of the latest attempt, or null if release 0.2.0 started it.</summary>
+    [JsonIgnore]
+    public AttemptDetails? Details => Runs is [var run, ..] && Attempts?.Current?.FencingToken == run.FencingToken ? Attempts.Current : null;
+
+    /// <summary>The latest attempt, if it is running or must be repeated.</summary>
+    [JsonIgnore]
+    public ScheduledJobRun? Unfinished =>
+        Runs is [{ Outcome: ScheduledJobOutcome.Running or ScheduledJobOutcome.Lost or ScheduledJobOutcome.Interrupted } run, ..] ? run : null;
+
     /// <exception cref="InvalidDataException">The data is not a record in the current format.</exception>
-    public static JobRecord Parse(Znode znode)
+    public static JobRecord Parse(Znode znode, Znode? attempts = null)
     {
         JsonException? cause = null;
         try
@@ -40,7 +54,7 @@ internal sealed record JobRecord(
             if (JsonSerializer.Deserialize(znode.Data.Span, JobJson.Default.JobRecord) is { Version: CurrentVersion } record
                 && record.Runs.All(static run => run is not null))
             {
-                return record;
+                return record with { Attempts = attempts is null ? null : JobAttempts.Parse(attempts) };
             }
         }
         catch (JsonException e)
@@ -67,6 +81,9 @@ internal sealed record JobRecord(
         this with { Runs = [run, .. Runs.Take(MaxRuns - 1)], Losses = run.Attempt == 1 ? 0 : Losses };
 
     public JobRecord WithEndedRun(ScheduledJobRun run) => this with { Runs = [run, .. Runs.Skip(1)] };
+
+    /// <summary>Release 0.2.0 throws on an unknown outcome, so a canceled attempt is stored as failed.</summary>
+    public JobRecord WithCanceledRun(ScheduledJobRun run) => WithEndedRun(run with { Outcome = ScheduledJobOutcome.Failed, Error = Canceled });
 }
 
 [JsonSourceGenerationOptions(
@@ -76,4 +93,5 @@ internal sealed record JobRecord(
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(JobRecord))]
+[JsonSerializable(typeof(JobAttempts))]
 internal sealed partial class JobJson : JsonSerializerContext;

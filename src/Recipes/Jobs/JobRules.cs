@@ -6,6 +6,7 @@ namespace Coordination.Recipes;
 internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, string identity)
 {
     public const int MaxLosses = 3;
+    public const string Skipped = "The run was not repeated in time, and SkipMissedRuns is set.";
 
     /// <summary>How late an occurrence can start before it counts as missed.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
@@ -24,16 +25,22 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         record is null || HasOwnSchedule(record)
         || !instances.Any(name => name.StartsWith(PrefixOf(record.Schedule, record.TimeZone), StringComparison.Ordinal));
 
-    public JobRecord Create(DateTimeOffset now) => new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now));
+    public JobRecord Create(DateTimeOffset now) =>
+        new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now)) { Attempts = JobAttempts.None };
 
     /// <summary>Returns the updated job record, or an equal record if there is nothing to do.</summary>
     /// <param name="now">The time on the servers' clock.</param>
     /// <param name="fencingToken">The token of the lock. If the result has a running attempt with this token, the caller runs it.</param>
-    public JobRecord Advance(JobRecord record, DateTimeOffset now, long fencingToken)
+    /// <param name="wasJustLocked">Whether this instance has seen the lock held within the <see cref="Tolerance"/>.</param>
+    public JobRecord Advance(JobRecord record, DateTimeOffset now, long fencingToken, bool wasJustLocked = false)
     {
         // The record already has a running attempt with this fencing token: an earlier write succeeded, but its reply was lost.
         if (record.RunOf(fencingToken) is not null)
             return record;
+
+        record = record with { Attempts = record.Attempts ?? JobAttempts.None };
+        if (record is { Unfinished: { } canceled, Details.IsCanceled: true })
+            record = record.WithCanceledRun(canceled);
 
         // An attempt is still recorded as running, but the caller now holds the lock. The instance that started the attempt must therefore
         // have crashed or lost the lock.
@@ -47,20 +54,77 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
             record = record with { Schedule = schedule.Text, TimeZone = schedule.ZoneId, Next = null };
         if (record is { Next: null, Paused: false })
             record = record with { Next = schedule.After(record.Last is { } last && last > now ? last : now) };
-        if (record is { Paused: true, Triggered: false })
+
+        bool mayStart = !record.Paused || record.Triggered || record.Attempts!.Pending.Any(static run => run.RetryTime is null);
+        if (!mayStart)
             return record;
 
-        var run = new ScheduledJobRun(now, Attempt: 1, now, JobRecord.Clip(identity), fencingToken, ScheduledJobOutcome.Running);
-        if (record.Runs is [{ Outcome: ScheduledJobOutcome.Lost or ScheduledJobOutcome.Interrupted } before, ..])
-            return record.WithNewRun(run with { ScheduledTime = before.ScheduledTime, Attempt = before.Attempt + 1, IsManual = before.IsManual });
-        if (record.Triggered)
-            return record.WithNewRun(run with { IsManual = true }) with { Triggered = false };
-        if (record.Next is not { } next || next > now)
+        (record, WaitingRun? due) = TakeDueRun(skipsMissedRuns ? WithoutLateRuns(record, now, wasJustLocked) : record, now);
+        if (due is null)
             return record;
+
+        var run = new ScheduledJobRun(due.ScheduledTime, due.Attempt, now, JobRecord.Clip(identity), fencingToken, ScheduledJobOutcome.Running);
+        var details = new AttemptDetails(fencingToken, due.ScheduledTime, due.Failures, schedule.After(now));
+        return record.WithNewRun(run with { IsManual = due.IsManual }) with { Attempts = record.Attempts! with { Current = details } };
+    }
+
+    /// <summary>Records the end of an attempt and plans its retry, unless it is already recorded or another attempt has begun.</summary>
+    public static JobRecord End(JobRecord record, ScheduledJobRun ended, DateTimeOffset now, ScheduledJobOptions options)
+    {
+        // Only the attempt's own instance records a duration.
+        if (record.Runs is not [{ Duration: null } latest, ..] || latest.FencingToken != ended.FencingToken)
+            return record;
+        if (record.Details is { IsCanceled: true } && ended.Outcome != ScheduledJobOutcome.Succeeded)
+            return record.WithCanceledRun(ended);
+
+        record = record.WithEndedRun(ended);
+        int failures = (record.Details?.Failures ?? 0) + 1;
+        bool isRetried = ended.Outcome == ScheduledJobOutcome.Failed && failures <= options.MaxRetries;
+        if (!isRetried || record.Attempts is not { Pending.Count: < JobAttempts.MaxPending } attempts)
+            return record;
+
+        var retry = new WaitingRun(ended.ScheduledTime, ended.Attempt + 1, ended.IsManual, now + options.DelayAfter(failures), failures);
+        return record with { Attempts = attempts.With(retry) };
+    }
+
+    /// <summary>Returns when the next occurrence or retry is due, or null if none is.</summary>
+    public static DateTimeOffset? NextDue(JobRecord record) =>
+        record.Paused ? null : (record.Attempts?.Pending ?? []).Select(static run => run.RetryTime).Append(record.Next).Min();
+
+    private static JobRecord WithoutLateRuns(JobRecord record, DateTimeOffset now, bool wasJustLocked)
+    {
+        if (record.Unfinished is { IsManual: false } run)
+        {
+            // A lost attempt has no recorded end, but it ran for as long as the lock was held.
+            DateTimeOffset ended = run.StartTime + run.Duration ?? (wasJustLocked ? now : run.StartTime);
+            if (now - ended > Tolerance)
+                record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Abandoned, Error = Skipped });
+        }
+
+        foreach (WaitingRun late in record.Attempts!.Pending.Where(retry => !retry.IsManual && now - retry.RetryTime > Tolerance))
+            record = record with { Attempts = record.Attempts.Without(late) };
+        return record;
+    }
+
+    private (JobRecord Record, WaitingRun? Due) TakeDueRun(JobRecord record, DateTimeOffset now)
+    {
+        JobAttempts attempts = record.Attempts!;
+        if (record.Unfinished is { } before)
+        {
+            int failures = attempts.Current?.ScheduledTime == before.ScheduledTime ? attempts.Current.Failures : 0;
+            return (record, new(before.ScheduledTime, before.Attempt + 1, before.IsManual, Failures: failures));
+        }
+
+        if (record.Triggered)
+            return (record with { Triggered = false }, new(now, Attempt: 1, IsManual: true));
+        if (attempts.Pending.FirstOrDefault(run => run.RetryTime is null || (!record.Paused && run.RetryTime <= now)) is { } waiting)
+            return (record with { Attempts = attempts.Without(waiting), Losses = 0 }, waiting);
+        if (record.Next is not { } next || next > now)
+            return (record, null);
 
         DateTimeOffset latest = schedule.Latest(next, now);
-        record = record with { Last = latest, Next = schedule.After(latest) };
-        return skipsMissedRuns && now - latest > Tolerance ? record : record.WithNewRun(run with { ScheduledTime = latest });
+        bool isSkipped = skipsMissedRuns && now - latest > Tolerance;
+        return (record with { Last = latest, Next = schedule.After(latest) }, isSkipped ? null : new(latest, Attempt: 1, IsManual: false));
     }
 
     private static string PrefixOf(string text, string? zone) => $"{StableHash.Of($"{text}\n{zone}"):x16}-";

@@ -12,6 +12,9 @@ internal sealed class JobRunner
 {
     /// <summary>The longest random delay before trying the lock. Without the delay, the fastest instance would run every job.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long an instance that finished its run during an outage has to record that, once its old session has ended.</summary>
+    private static readonly TimeSpan LateResult = TimeSpan.FromMilliseconds(500);
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
 
     private readonly RecipeContext _context;
@@ -20,6 +23,7 @@ internal sealed class JobRunner
     private readonly JobClock _clock;
     private readonly JobWatch _watch;
     private readonly JobExecutor _executor;
+    private readonly JobApplications _applications;
     private readonly DistributedLock _lock;
     private readonly string _identity;
     private readonly BackgroundLoop _steps;
@@ -31,8 +35,15 @@ internal sealed class JobRunner
     private bool _hasWarnedOfClock;
 
     public JobRunner(
-        RecipeContext context, JobStore store, JobSchedule schedule, ScheduledJobOptions options, LockOptions locks, JobExecutor executor)
+        RecipeContext context,
+        JobStore store,
+        JobSchedule schedule,
+        ScheduledJobOptions options,
+        LockOptions locks,
+        JobExecutor executor,
+        JobApplications applications)
     {
+        _applications = applications;
         (_context, _store, _executor) = (context, store, executor);
         _identity = locks.Identity ?? RecipeContext.DefaultIdentity;
         _rules = new(schedule, options.SkipMissedRuns, _identity);
@@ -47,6 +58,8 @@ internal sealed class JobRunner
     public string Name => _store.Path.Name;
 
     public RecipeContext Context => _context;
+
+    private string InstanceName => _rules.InstanceName + _applications.Suffix;
 
     /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
     public Task Start(CancellationToken stopping)
@@ -67,7 +80,7 @@ internal sealed class JobRunner
 
         try
         {
-            return view.ReadRecord() is { Paused: false } record ? JobHealthCheck.Diagnose(record, _clock.Now) : null;
+            return _applications.Problem ?? (view.ReadRecord() is { } record ? JobHealthCheck.Diagnose(record, _clock.Now) : null);
         }
         catch (InvalidDataException e)
         {
@@ -81,6 +94,8 @@ internal sealed class JobRunner
         Activity.Current = null;
         using (_steps)
         using (_watching)
+        using (_applications)
+        using (_watch.Views.Subscribe(view => _applications.Check(view?.Instances ?? [])))
         using (_watch.Start(_watching))
         {
             while (!stopping.IsCancellationRequested)
@@ -105,7 +120,7 @@ internal sealed class JobRunner
     private async Task StepAsync(CancellationToken stopping)
     {
         JobView? view = _watch.View;
-        if (view is not null && !view.Instances.Contains(_rules.InstanceName, StringComparer.Ordinal))
+        if (view is not null && !view.Instances.Contains(InstanceName, StringComparer.Ordinal))
             await RegisterAsync(stopping);
         if (!HasWork(view, out DateTimeOffset? due))
         {
@@ -115,14 +130,16 @@ internal sealed class JobRunner
 
         if (!_clock.IsReplaced && !_clock.NeedsSample)
         {
-            await Task.Delay(Spread * Random.Shared.NextDouble(), _context.Time, stopping);
+            bool isLost = view!.ReadRecord()?.Unfinished is { Outcome: ScheduledJobOutcome.Running };
+            await Task.Delay((isLost ? LateResult : TimeSpan.Zero) + (Spread * Random.Shared.NextDouble()), _context.Time, stopping);
             if (!HasWork(_watch.View, out _))
                 return;
         }
 
+        bool wasJustLocked = _watch.WasJustLocked;
         await using IDistributedLockHandle? handle = await TryLockAsync(stopping);
-        if (handle is not null && await AdvanceAsync(handle, stopping) is { } run)
-            await _executor.RunAsync(run, handle, stopping);
+        if (handle is not null && await AdvanceAsync(handle, wasJustLocked, stopping) is { } started)
+            await _executor.RunAsync(started, handle, _watch.Views, stopping);
     }
 
     /// <summary>Whether to try to acquire the job's lock now. If not, <paramref name="due"/> is the time of the next check.</summary>
@@ -145,7 +162,7 @@ internal sealed class JobRunner
         }
 
         _steps.Succeeded();
-        due = _isStandingBy || record!.Paused ? null : record.Next;
+        due = _isStandingBy ? null : JobRules.NextDue(record!);
         return false;
     }
 
@@ -157,8 +174,8 @@ internal sealed class JobRunner
     }
 
     /// <summary>Advances the job's stored schedule to the current time and claims an attempt if one is due. Requires the job's lock.</summary>
-    /// <returns>The attempt that this instance must now run, or null if there is none.</returns>
-    private async Task<ScheduledJobRun?> AdvanceAsync(IDistributedLockHandle handle, CancellationToken stopping)
+    /// <returns>The record with the attempt that this instance must now run, or null if there is none.</returns>
+    private async Task<JobRecord?> AdvanceAsync(IDistributedLockHandle handle, bool wasJustLocked, CancellationToken stopping)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         if (await _context.Client.ExistsAsync(handle.HolderPath!.Value, stopping) is not { } holder)
@@ -174,19 +191,24 @@ internal sealed class JobRunner
                 return record;
             record ??= _rules.Create(_testStart ?? now);
             before ??= record;
-            return _rules.Advance(record, now, handle.FencingToken);
+            return _rules.Advance(record, now, handle.FencingToken, wasJustLocked);
         });
         _steps.Succeeded();
         _testStart = null;
         ScheduledJobRun? run = after?.RunOf(handle.FencingToken);
         if (before is not null && after is not null)
             LogChanges(before, after, run, now);
-        return run;
+        return run is null ? null : after;
     }
 
     private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run, DateTimeOffset now)
     {
-        if (before.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
+        ScheduledJobRun? earlier = after.Runs.FirstOrDefault(attempt => attempt.FencingToken == before.Unfinished?.FencingToken);
+        if (earlier is { Error: JobRules.Skipped or JobRecord.Canceled })
+        {
+            _context.Logger.JobCanceled(Name, earlier.ScheduledTime, earlier.Error);
+        }
+        else if (before.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {
             if (before.Losses + 1 < JobRules.MaxLosses)
             {
@@ -242,7 +264,7 @@ internal sealed class JobRunner
         _hasRegistered = true;
         try
         {
-            await _context.Client.CreateAsync(_store.InstancesPath / _rules.InstanceName, Encoding.UTF8.GetBytes(_identity), Ephemeral, stopping);
+            await _context.Client.CreateAsync(_store.InstancesPath / InstanceName, Encoding.UTF8.GetBytes(_identity), Ephemeral, stopping);
             _steps.Succeeded();
         }
         catch (ZnodeExistsException)
@@ -256,6 +278,6 @@ internal sealed class JobRunner
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         await _context.Client.DeleteAsync(
-            _store.InstancesPath / _rules.InstanceName, options: new() { Guaranteed = true }, cancellationToken: CancellationToken.None);
+            _store.InstancesPath / InstanceName, options: new() { Guaranteed = true }, cancellationToken: CancellationToken.None);
     }
 }

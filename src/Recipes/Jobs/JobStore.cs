@@ -4,14 +4,16 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The znodes of one job: the persistent record <c>state</c>, the lock <c>running</c>, and one ephemeral znode per instance under
-/// <c>instances</c>.
+/// The znodes of one job: the persistent <c>state</c> and <c>attempts</c>, the lock <c>running</c>, and one ephemeral znode per instance
+/// under <c>instances</c>. Every write of <c>attempts</c> also writes <c>state</c>, whose version therefore guards both.
 /// </summary>
 internal sealed class JobStore(RecipeContext context, ZnodePath path)
 {
     public ZnodePath Path { get; } = path;
 
     public ZnodePath StatePath { get; } = path / "state";
+
+    public ZnodePath AttemptsPath { get; } = path / "attempts";
 
     public ZnodePath LockPath { get; } = path / "running";
 
@@ -44,27 +46,31 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
     /// Updates the job record in a transaction that commits only if the lock is still held. Retries after version conflicts and outages
     /// until the lock is lost.
     /// </summary>
-    /// <param name="holder">The job's lock.</param>
+    /// <param name="holder">The job's lock, or null to write without it and retry until the client is closed.</param>
     /// <param name="change">
     /// Returns the new record. It must be idempotent, because it can receive its own result after a lost reply.
     /// </param>
     /// <returns>The stored record.</returns>
     /// <exception cref="SessionLostException">The lock was lost.</exception>
-    public async Task<JobRecord?> UpdateAsync(IFenced holder, Func<JobRecord?, JobRecord?> change)
+    public async Task<JobRecord?> UpdateAsync(IFenced? holder, Func<JobRecord?, JobRecord?> change)
     {
-        CancellationToken lost = holder.HandleLostToken;
+        CancellationToken lost = holder?.HandleLostToken ?? CancellationToken.None;
         while (!lost.IsCancellationRequested)
         {
             TransactionOutcome outcome;
             try
             {
                 Znode? znode = await context.Client.TryGetAsync(StatePath, lost);
-                JobRecord? before = znode is null ? null : JobRecord.Parse(znode);
+                Znode? attempts = await context.Client.TryGetAsync(AttemptsPath, lost);
+                JobRecord? before = znode is null ? null : JobRecord.Parse(znode, attempts);
                 if (change(before) is not { } after || after == before)
                     return before;
 
-                IZnodeTransaction write = context.Client.BeginTransaction().GuardedBy(holder);
+                IZnodeTransaction write = context.Client.BeginTransaction();
+                write = holder is null ? write : write.GuardedBy(holder);
                 write = znode is null ? write.Create(StatePath, after.ToBytes()) : write.Set(StatePath, after.ToBytes(), znode.Stat.Version);
+                if (after.Attempts is { } changed && changed != before?.Attempts)
+                    write = attempts is null ? write.Create(AttemptsPath, changed.ToBytes()) : write.Set(AttemptsPath, changed.ToBytes());
                 outcome = await write.CommitAsync(lost);
                 if (outcome.Committed)
                     return after;
@@ -76,7 +82,7 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
                 continue;
             }
 
-            if (outcome is { FailedIndex: 0, Error: ErrorCode.NoNode })
+            if (holder is not null && outcome is { FailedIndex: 0, Error: ErrorCode.NoNode })
                 break;
             if (outcome.Error is not (ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode))
                 throw new CoordinationException(outcome.Error, $"The server rejected the write to {StatePath}: {outcome.Error}.", StatePath);

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Reads, triggers, pauses and resumes scheduled jobs. It works in any process, whether or not that process runs the jobs.</summary>
+/// <summary>Reads and controls scheduled jobs. It works in any process, whether or not that process runs the jobs.</summary>
 /// <param name="client">The client.</param>
 /// <param name="basePath">The <see cref="ScheduledJobOptions.BasePath"/> of the jobs.</param>
 public sealed class ScheduledJobManager(ICoordinationClient client, string basePath = ScheduledJobOptions.DefaultBasePath)
@@ -73,6 +73,51 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     public Task<ScheduledJobStatus> ResumeAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(StoreOf(name), static record => record with { Paused = false }, cancellationToken);
 
+    /// <summary>
+    /// Cancels the run in progress, which is then neither retried nor repeated. Without one, withdraws the waiting runs. A job can ignore
+    /// its token, so wait until <see cref="ScheduledJobStatus.IsCancellationRequested"/> is false.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">There is nothing to cancel, or an instance with release 0.2.0 has the run.</exception>
+    /// <inheritdoc cref="TriggerAsync" path="/*[not(self::summary)]"/>
+    public Task<ScheduledJobStatus> CancelAsync(string name, CancellationToken cancellationToken = default) =>
+        RequestAsync(StoreOf(name), JobRequests.Cancel, cancellationToken);
+
+    /// <summary>Requests a run with the scheduled time of a past occurrence, even if the job is paused.</summary>
+    /// <param name="name">The name of the job.</param>
+    /// <param name="scheduledTime">The time of the occurrence.</param>
+    /// <param name="cancellationToken">A token that cancels the wait. The change can still be applied.</param>
+    /// <returns>The job after the change. The task does not wait for the run.</returns>
+    /// <exception cref="ArgumentException">The time is not a past occurrence.</exception>
+    /// <exception cref="InvalidOperationException">All instances use release 0.2.0, or 100 runs are waiting.</exception>
+    /// <exception cref="ZnodeNotFoundException">The job does not exist.</exception>
+    public Task<ScheduledJobStatus> RerunAsync(string name, DateTimeOffset scheduledTime, CancellationToken cancellationToken = default) =>
+        RequestAsync(StoreOf(name), (record, instances) => JobRequests.Rerun(record, instances, scheduledTime, _context.Time.GetUtcNow()), cancellationToken);
+
+    private async Task<ScheduledJobStatus> RequestAsync(
+        JobStore store, Func<JobRecord, IReadOnlyList<string>, JobRecord> request, CancellationToken cancellationToken)
+    {
+        await CallerContext.Leave();
+
+        // A refusal writes nothing, so it must rest on neither a lagging server nor a znode that this client may not read.
+        await _context.Client.SyncAsync(store.Path, cancellationToken);
+        await _context.Client.TryGetAsync(store.AttemptsPath, cancellationToken);
+        IReadOnlyList<string> instances = await JobStore.ListAsync(_context.Client, store.InstancesPath, cancellationToken);
+        return await ChangeAsync(store, record => request(record, instances), cancellationToken);
+    }
+
+    private async Task<JobRecord> ParseAsync(JobStore store, Znode state, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return JobRecord.Parse(state, await _context.Client.TryGetAsync(store.AttemptsPath, cancellationToken));
+        }
+        catch (AccessDeniedException)
+        {
+            // An operator may have been granted only the znodes of release 0.2.0.
+            return JobRecord.Parse(state);
+        }
+    }
+
     private JobStore StoreOf(string name)
     {
         JobStore.CheckName(name);
@@ -83,7 +128,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     {
         while (await _context.Client.TryGetAsync(store.StatePath, cancellationToken) is { } znode)
         {
-            JobRecord record = JobRecord.Parse(znode);
+            JobRecord record = await ParseAsync(store, znode, cancellationToken);
             ZnodeStat? instances = await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken);
 
             // A running attempt with no live instance is reported as lost. However, the last instance may have recorded its outcome and
@@ -108,10 +153,23 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
 
             // Write the record even if it is unchanged. The read may come from a lagging server, and the write's version check detects
             // that.
-            JobRecord record = change(JobRecord.Parse(znode));
-            if (await _context.Client.TrySetAsync(store.StatePath, record.ToBytes(), znode.Stat.Version, cancellationToken) is not null)
+            JobRecord before = await ParseAsync(store, znode, cancellationToken);
+            JobRecord record = change(before);
+            bool isWritten = record.Attempts == before.Attempts
+                ? await _context.Client.TrySetAsync(store.StatePath, record.ToBytes(), znode.Stat.Version, cancellationToken) is not null
+                : await TrySetBothAsync(store, record, znode.Stat.Version, cancellationToken);
+            if (isWritten)
                 return Describe(store, record, instances);
         }
+    }
+
+    private async Task<bool> TrySetBothAsync(JobStore store, JobRecord record, int version, CancellationToken cancellationToken)
+    {
+        TransactionOutcome outcome = await _context.Client.BeginTransaction()
+            .Set(store.StatePath, record.ToBytes(), version).Set(store.AttemptsPath, record.Attempts!.ToBytes()).CommitAsync(cancellationToken);
+        return outcome.Error is ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode
+            ? outcome.Committed
+            : throw new CoordinationException(outcome.Error, $"The server rejected the change of {store.Path}: {outcome.Error}.", store.Path);
     }
 
     private static ScheduledJobStatus Describe(JobStore store, JobRecord record, ZnodeStat? instances)
@@ -120,11 +178,14 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
         int count = instances?.NumChildren ?? 0;
         if (count == 0 && record.Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..])
             record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Lost });
+        AttemptDetails? running = record.Unfinished is { Outcome: ScheduledJobOutcome.Running } ? record.Details : null;
         return new(store.Path)
         {
             Schedule = record.Schedule,
             TimeZone = record.TimeZone,
-            NextRun = record.Next,
+            NextRun = record.Paused ? record.Next : record.Next ?? running?.NextOccurrence,
+            IsCancellationRequested = running is { IsCanceled: true },
+            PendingRuns = [.. record.Attempts?.Pending.Select(static due => new ScheduledJobPendingRun(due.ScheduledTime, due.Attempt, due.RetryTime)) ?? []],
             IsPaused = record.Paused,
             IsTriggered = record.Triggered,
             Instances = count,

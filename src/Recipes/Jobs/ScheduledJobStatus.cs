@@ -26,6 +26,12 @@ public sealed record ScheduledJobStatus(ZnodePath Path)
     /// <summary>Gets a value that indicates whether a manual run is waiting to start.</summary>
     public bool IsTriggered { get; init; }
 
+    /// <summary>Gets a value that indicates whether the running attempt was asked to stop, and has not ended yet.</summary>
+    public bool IsCancellationRequested { get; init; }
+
+    /// <summary>Gets the retries and the requested reruns that are waiting to start.</summary>
+    public IReadOnlyList<ScheduledJobPendingRun> PendingRuns { get; init; } = [];
+
     /// <summary>Gets the number of running instances that have registered the job.</summary>
     public int Instances { get; init; }
 
@@ -35,6 +41,12 @@ public sealed record ScheduledJobStatus(ZnodePath Path)
     /// <summary>Gets the reason why the job cannot be read, or <see langword="null"/>. If it is set, only the path is known.</summary>
     public string? Problem { get; init; }
 }
+
+/// <summary>Describes an attempt of a scheduled job that is waiting to start.</summary>
+/// <param name="ScheduledTime">The time of the occurrence.</param>
+/// <param name="Attempt">The number that the attempt will have.</param>
+/// <param name="RetryTime">When a retry is due, or <see langword="null"/> for a requested rerun.</param>
+public sealed record ScheduledJobPendingRun(DateTimeOffset ScheduledTime, int Attempt, DateTimeOffset? RetryTime);
 
 /// <summary>Describes one attempt of a scheduled job.</summary>
 /// <param name="ScheduledTime">The time of the occurrence. For a manual run, it is the start of the first attempt.</param>
@@ -52,7 +64,7 @@ public sealed record ScheduledJobRun(
     /// <summary>Gets how long the attempt took, or <see langword="null"/> if it is running or was lost.</summary>
     public TimeSpan? Duration { get; init; }
 
-    /// <summary>Gets the exception's type and truncated message, if the attempt failed.</summary>
+    /// <summary>Gets why the attempt failed, such as the types and truncated messages of its exception and of the innermost cause.</summary>
     public string? Error { get; init; }
 }
 
@@ -65,7 +77,7 @@ public enum ScheduledJobOutcome
     /// <summary>The job returned.</summary>
     Succeeded,
 
-    /// <summary>The job threw an exception. The occurrence is not repeated.</summary>
+    /// <summary>The job threw an exception, timed out or was canceled on request. See <see cref="ScheduledJobOptions.MaxRetries"/>.</summary>
     Failed,
 
     /// <summary>The host stopped and canceled the job. The occurrence is repeated.</summary>
@@ -74,6 +86,6 @@ public enum ScheduledJobOutcome
     /// <summary>The instance crashed or lost its lock before it recorded an outcome. The occurrence is repeated.</summary>
     Lost,
 
-    /// <summary>This is the third lost attempt at the same occurrence. The occurrence is not repeated.</summary>
+    /// <summary>This is the third lost attempt at the same occurrence, or it was too late to repeat it. The occurrence is not repeated.</summary>
     Abandoned,
 }

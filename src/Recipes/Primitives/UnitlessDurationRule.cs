@@ -56,7 +56,11 @@ internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfig
             [(nameof(o.RestartDelay), o.RestartDelay), (nameof(o.GracePeriod), o.GracePeriod), (nameof(o.MaximumTerm), o.MaximumTerm)],
         ServiceRegistrationOptions o => [(nameof(o.DrainDelay), o.DrainDelay), (nameof(o.ReadinessInterval), o.ReadinessInterval)],
         ServicePickerOptions o => [(nameof(o.DownTime), o.DownTime)],
-        ScheduledJobOptions o => [(nameof(o.GracePeriod), o.GracePeriod)],
+        ScheduledJobOptions o =>
+        [
+            (nameof(o.GracePeriod), o.GracePeriod), (nameof(o.Timeout), o.Timeout),
+            (nameof(o.RetryDelay), o.RetryDelay), (nameof(o.MaxRetryDelay), o.MaxRetryDelay),
+        ],
         _ => [],
     };
 }

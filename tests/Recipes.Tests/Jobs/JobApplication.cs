@@ -55,6 +55,7 @@ internal sealed class JobApplication : IAsyncDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddProvider(new FakeLoggerProvider(Log));
         builder.Services.AddSingleton(client).AddSingleton(localClock ?? TimeProvider.System);
+        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromSeconds(50));
         Action<ScheduledJobOptions> defaults = options => (options.TimeProvider, options.GracePeriod) = (Time, TimeSpan.Zero);
         new Builder(builder.Services).AddScheduledJobsHealthCheck().AddScheduledJob(Name, cron, RunAsync, defaults + configure);
         IHost host = builder.Build();

@@ -86,7 +86,8 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
         {
             JobAttempt attempt = await app.NextAsync();
             Assert.Equal(number, attempt.Context.Attempt);
-            await _two.DeleteAsync(attempt.Context.Lock.HolderPath!.Value);
+            await Fixture.EndSessionAsync(_one);
+            await RecipeFixture.UntilCancelledAsync(attempt.Token);
             attempt.End.SetResult();
         }
 

@@ -1,0 +1,56 @@
+using System.Globalization;
+
+namespace Coordination.Recipes;
+
+/// <summary>Applies an operator's requests to a job record, and refuses those that would have no effect.</summary>
+internal static class JobRequests
+{
+    public static JobRecord Cancel(JobRecord record, IReadOnlyList<string> instances)
+    {
+        ScheduledJobRun? run = record.Unfinished;
+        if (run is { Outcome: ScheduledJobOutcome.Running } && instances.Count > 0)
+        {
+            AttemptDetails details = record.Details ?? throw new InvalidOperationException(
+                $"{run.Instance} runs the job with release 0.2.0, which cannot cancel a run. Restart that instance.");
+            return record with { Attempts = record.Attempts! with { Current = details with { IsCanceled = true } } };
+        }
+
+        if (run is not null)
+            return record.WithCanceledRun(run);
+        if (record.Attempts is { Pending.Count: > 0 } attempts)
+            return record with { Triggered = false, Attempts = attempts with { Pending = [] } };
+        return record.Triggered ? record with { Triggered = false } : throw new InvalidOperationException("No run is in progress or waiting.");
+    }
+
+    public static JobRecord Rerun(JobRecord record, IReadOnlyList<string> instances, DateTimeOffset scheduledTime, DateTimeOffset now)
+    {
+        bool hasOnlyOldInstances = instances.Count > 0 && !instances.Any(static name => JobApplications.Of(name) is not null);
+        if (record.Attempts is not { } attempts || hasOnlyOldInstances)
+            throw new InvalidOperationException("Running an occurrence again needs an instance with release 0.3.0 or later.");
+        if (attempts.Pending.Count >= JobAttempts.MaxPending)
+            throw new InvalidOperationException($"{JobAttempts.MaxPending} runs are already waiting. Wait for them, or cancel them.");
+
+        ScheduledJobRun? earlier = record.Runs.FirstOrDefault(run => run.ScheduledTime == scheduledTime)
+            ?? record.Runs.FirstOrDefault(run => run.ScheduledTime.ToUnixTimeSeconds() == scheduledTime.ToUnixTimeSeconds());
+        bool isPast = scheduledTime <= record.Last || (scheduledTime <= now && scheduledTime < (record.Next ?? now));
+        if (earlier is null && !(isPast && IsOccurrence(record, scheduledTime)))
+        {
+            throw new ArgumentException(
+                $"{scheduledTime:u} is not a past occurrence of '{record.Schedule}' ({record.TimeZone ?? "UTC"}).", nameof(scheduledTime));
+        }
+
+        var again = new WaitingRun(earlier?.ScheduledTime ?? scheduledTime.ToUniversalTime(), (earlier?.Attempt ?? 0) + 1, IsManual: true);
+        return record with { Attempts = attempts.With(again) };
+    }
+
+    private static bool IsOccurrence(JobRecord record, DateTimeOffset time)
+    {
+        if (!TimeZoneInfo.TryFindSystemTimeZoneById(record.TimeZone ?? "UTC", out TimeZoneInfo? zone))
+            throw new InvalidOperationException($"This machine does not have the job's time zone, {record.TimeZone}.");
+
+        JobSchedule schedule = record.Schedule.Split(' ') is ["every", var text] && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var period)
+            ? JobSchedule.Every(period)
+            : JobSchedule.Parse(record.Schedule) with { Zone = zone };
+        return schedule.After(time.AddTicks(-1)) == time;
+    }
+}
