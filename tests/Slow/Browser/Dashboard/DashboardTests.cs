@@ -54,7 +54,7 @@ public sealed class DashboardTests(Chromium chromium)
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "locks");
 
         await window.Page.GetByRole(AriaRole.Link, new() { Name = "Most waiters" }).ClickAsync();
-        await window.ShowsAsync($"Coordination.Browser.Tests {Environment.MachineName}/", "tbody tr:first-child");
+        await window.ShowsAsync($"{Environment.MachineName}/{Environment.ProcessId} Coordination.Browser.Tests", "tbody tr:first-child");
         await window.Button("Ask to release").First.ClickAsync();
         await window.Button("Send request").ClickAsync();
 

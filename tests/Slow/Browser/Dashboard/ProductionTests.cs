@@ -80,7 +80,8 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         await window.Page.Locator("textarea").FillAsync("21%");
         await window.Button("Review changes").ClickAsync();
         await window.Button("Save").ClickAsync();
-        await window.ShowsAsync($"{orders} orders (rejected)", "dialog[open]");
+        await window.ShowsAsync(orders, "dialog[open] .bad");
+        await window.ShowsAsync("(rejected): Prices:Vat is not an Int32", "dialog[open] .bad");
         ProcessResult doctor = await _production.RunAsync("doctor", "--strict", "--context", Support);
         await window.Button("Undo").ClickAsync();
         await window.ShowsAsync("Undone. 1 applied.", "#toast");
