@@ -28,7 +28,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
             Logger.ConnectionStringIgnored();
         options.ConnectionString = "";
         if (_server is { Authenticates: false })
-            RemoveSecurity(options);
+            RemoveSecurity(options, _server.IsTemporary);
     }
 
     /// <summary>Returns the callbacks to use with a client's final options.</summary>
@@ -42,7 +42,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
 
     private static bool HasAddress(CoordinationOptions options) => options.ConnectionString.Length > 0 || options.WasRedirected;
 
-    private static void RemoveSecurity(CoordinationOptions options)
+    private static void RemoveSecurity(CoordinationOptions options, bool isTemporary)
     {
         bool mayHaveHadIdentity = options.WasRedirected || options.Tls.Enabled || options.Sasl.Mechanism != SaslMechanism.None;
         options.Tls = new();
@@ -53,6 +53,10 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
         foreach (CoordinationCredential unusable in options.Credentials.Where(static c => c is not { Scheme: "digest", Data.Length: > 0 }).ToArray())
             options.Credentials.Remove(unusable);
         if (options.Credentials.Count > 0)
+            return;
+
+        // An application that keeps its data on this server can authenticate later, and relies on its ACLs.
+        if (!isTemporary && !mayHaveHadIdentity)
             return;
 
         // Open znodes let the test's own client inspect them. An explicit Acl.Creator still needs an identity.

@@ -83,6 +83,18 @@ public sealed class ProductionSettingsTests
         await host.StopAsync();
     }
 
+    [Fact]
+    public void An_embedded_server_that_keeps_its_data_keeps_the_default_ACL_of_its_own_client()
+    {
+        using TempDirectory data = new();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddCoordination(static options => options.DefaultAccess = DefaultAccess.Creator);
+        builder.Services.AddEmbeddedCoordinationServer(server => server.DataDirectory = data.Path);
+        using IHost host = builder.Build();
+
+        Assert.Equal(DefaultAccess.Creator, OptionsOf(host).DefaultAccess);
+    }
+
     [Theory]
     [InlineData("section", "Production")]
     [InlineData("string", "Production")]

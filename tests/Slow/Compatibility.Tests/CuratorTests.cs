@@ -58,6 +58,7 @@ public sealed class CuratorTests
         {
             Name = "stock",
             Id = "dotnet",
+            Process = "web-1/311",
             Address = "10.0.0.1",
             Port = 80,
             Payload = ServicePayload.FromText("from .NET"),

@@ -7,9 +7,9 @@ using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Options;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
-string name = builder.Environment.ApplicationName = builder.Configuration["name"]!;
+string name = builder.Configuration["name"]!;
 builder.AddCoordination()
-    .AddConfiguration("/config")
+    .AddConfiguration("/config", source => source.ApplicationName = name)
     .AddLiveOptions<Prices>("Prices")
     .AddElectedService<Leader>("/leaders/main")
     .AddScheduledJob("cleanup", TimeSpan.FromSeconds(2), static (_, _) => Task.CompletedTask)
