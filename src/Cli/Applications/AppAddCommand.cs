@@ -127,6 +127,10 @@ internal sealed class AppAddCommand : CliCommand
         if (known is null && adoption is null && application.Root != ApplicationRegistry.AppsPath / application.Name)
             throw new CliException(ExitCodes.NotFound, $"{application.Root} does not exist. For a new root, leave out --root.");
 
+        ZnodePath namesake = ZnodePath.Root / application.Name;
+        if (known is null && adoption is null && await admin.Client.ExistsAsync(namesake, cancellationToken) is not null)
+            consequences.Add($"The new root is empty, and shares no data or locks with {namesake}. To adopt that znode, pass --root {namesake}.");
+
         bool adopts = known is null && adoption is not null;
         if (adopts)
             consequences.Add(adoption!.RootChange);

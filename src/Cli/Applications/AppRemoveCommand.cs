@@ -36,7 +36,10 @@ internal sealed class AppRemoveCommand : CliCommand
 
         List<WalkedZnode> znodes = await admin.Acls.ReadTreeAsync(application.Root, cancellationToken);
         string data = $"{Formats.Count(znodes.Count, "znode")} at {application.Root}";
-        if (znodes.Find(static znode => znode.IsEphemeral) is { } used)
+        List<WalkedZnode> owned = [.. znodes];
+        foreach (string service in application.Services)
+            owned.AddRange(await admin.Acls.ReadTreeAsync(ApplicationRegistry.ServicesPath / service, cancellationToken));
+        if (owned.Find(static znode => znode.IsEphemeral) is { } used)
         {
             // Deleting a lock's znode would not notify its holder.
             string running = $"The application is running: a session owns {used.Path}.";
@@ -54,6 +57,15 @@ internal sealed class AppRemoveCommand : CliCommand
             $"Removed the application '{name}' and revoked {Formats.Count(certificates.Count, "certificate")}.",
             $"{(deletesData ? "Deleted" : "Kept")} {data}.");
         await SharedZnodes.WarnOfAccessAsync(call, admin, application, cancellationToken);
+        if (!deletesData && znodes is [var root, ..])
+            WarnOfGuests(call, admin, application, root);
         return ExitCodes.Success;
+    }
+
+    private static void WarnOfGuests(Invocation call, Administration admin, RegisteredApplication application, WalkedZnode root)
+    {
+        IEnumerable<string> expected = admin.RecordAcl.Select(Identity.Of).Concat(application.Identities);
+        if (Identity.Describe(root.Acl.Select(Identity.Of).Except(expected, StringComparer.Ordinal)) is [_, ..] guests)
+            call.Output.Warning($"The ACL of {root.Path} still admits {guests}. To end that, use 'coordination acl set'.");
     }
 }

@@ -50,7 +50,7 @@ internal sealed class CertRenewCommand : CliCommand
         }
 
         using CertificateAuthority authority = await folder.OpenClientAuthorityAsync(cancellationToken);
-        return new(file, await CertificateIssuer.ReplaceAsync(admin, file, authority.Issue(Identity.SubjectOf(identity)), cancellationToken), true);
+        return new(file, await CertificateIssuer.IssueAsync(admin, authority, identity, file, cancellationToken), true);
     }
 
     private static async Task<Renewal> RenewAdministratorAsync(Invocation call, EnsembleFolder folder, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Applications;
 
 namespace Coordination.Cli.Certificates;
@@ -5,15 +6,25 @@ namespace Coordination.Cli.Certificates;
 /// <summary>Writes certificate files. It records each certificate first, so that none exists that cannot be revoked by name.</summary>
 internal static class CertificateIssuer
 {
-    /// <summary>Issues a certificate, unless the file already has a valid one that was issued for this ensemble.</summary>
+    /// <summary>Issues a certificate, unless the file already has a valid one that was issued for this ensemble, or the holder's own.</summary>
     public static async Task<KnownCertificate> EnsureAsync(
         Administration admin, CertificateAuthority authority, string identity, string file, CancellationToken cancellationToken)
     {
-        string? key = CertificateFile.TryDescribe(file)?.Key;
+        KnownCertificate? local = CertificateFile.TryDescribe(file);
+        if (local?.Identity == identity && IsForeign(authority, file))
+            return local;
+
         List<KnownCertificate> recorded = await CertificateLedger.ReadAsync(admin.Client, cancellationToken);
-        return recorded.Find(certificate => certificate.Key == key && certificate.Identity == identity && certificate.IsValid)
-            ?? await ReplaceAsync(admin, file, authority.Issue(Identity.SubjectOf(identity)), cancellationToken);
+        return recorded.Find(certificate => certificate.Key == local?.Key && certificate.Identity == identity && certificate.IsValid)
+            ?? await IssueAsync(admin, authority, identity, file, cancellationToken);
     }
+
+    /// <summary>Refuses to replace a file from another authority, because it may be the only copy of its key.</summary>
+    public static Task<KnownCertificate> IssueAsync(
+        Administration admin, CertificateAuthority authority, string identity, string file, CancellationToken cancellationToken) =>
+        IsForeign(authority, file)
+            ? throw new CliException(ExitCodes.Conflict, $"{file} is from another authority. Renew it there, or move it and run the command again.")
+            : ReplaceAsync(admin, file, authority.Issue(Identity.SubjectOf(identity)), cancellationToken);
 
     public static async Task<KnownCertificate> ReplaceAsync(Administration admin, string file, string pem, CancellationToken cancellationToken)
     {
@@ -27,5 +38,14 @@ internal static class CertificateIssuer
     {
         PrivateFile.Replace(file, pem);
         return KnownCertificate.OfPem(pem);
+    }
+
+    private static bool IsForeign(CertificateAuthority authority, string file)
+    {
+        if (CertificateFile.TryDescribe(file) is null)
+            return false;
+
+        using X509Certificate2 certificate = CertificateFile.Read(file);
+        return !authority.HasIssued(certificate);
     }
 }

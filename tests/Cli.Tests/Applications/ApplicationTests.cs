@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Cli.Certificates;
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -199,5 +200,44 @@ public sealed class ApplicationTests
         await server.DenyAsync("get /apps/orders/data --tls-cert unknown.pem");
         Assert.Equal([":registry", ":services"], (await server.SucceedAsync("app remove orders --delete-data --yes", "ls /apps")).Lines);
         Assert.Equal(0, (await server.SucceedAsync("quota list --json")).Json.GetArrayLength());
+    }
+
+    [Fact]
+    public async Task A_key_from_another_authority_is_never_overwritten()
+    {
+        await using SecuredServer server = await StartAsync();
+        await server.Tool.SucceedAsync("init", "other");
+        await server.SucceedAsync("app add shop --identity CN=shop");
+        using var authority = CertificateAuthority.Load(server.PathOf("other/authority/clients.pem"));
+        (string file, string pem) = (server.PathOf("ensemble/apps/shop/shop.pem"), authority.Issue("CN=shop"));
+        await File.WriteAllTextAsync(file, pem);
+
+        await server.SucceedAsync("app add shop --service carts");
+        await server.ExpectAsync("cert renew shop", ExitCodes.Conflict, "another authority");
+
+        Assert.Equal(pem, await File.ReadAllTextAsync(file));
+    }
+
+    [Fact]
+    public async Task Forgetting_the_existing_root_needs_confirmation()
+    {
+        await using SecuredServer server = await StartAsync();
+        await server.SucceedAsync("app add orders", "create /billing");
+
+        await server.ExpectAsync("app add billing", ExitCodes.Declined, "--root /billing");
+
+        await server.SucceedAsync("app add billing --yes", "app add billing");
+    }
+
+    [Fact]
+    public async Task Removal_notices_a_registered_instance_and_names_the_clients_that_keep_access()
+    {
+        await using SecuredServer server = await StartAsync();
+        await server.SucceedAsync("app add orders --share-with CN=app", "cert issue ann --full", $"create /apps/orders/data {AsApp}");
+        await using CoordinationClient instance = ClientSettings.CreateClient(ClientSettings.ToOptions(server.Administrator));
+        await instance.CreateAsync("/apps/:services/orders/1", default, new() { Kind = CreateKind.Ephemeral });
+
+        await server.ExpectAsync("app remove orders --delete-data --yes", ExitCodes.Conflict, "is running");
+        await server.ExpectAsync("app remove orders --yes", ExitCodes.Success, "/apps/orders still admits x509:CN=app.");
     }
 }
