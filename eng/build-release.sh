@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the server and the SDK of a release (the latest, or the version in the first argument) from the git history into
 # artifacts/release/VERSION. The slow suite runs them beside the current code. The script does nothing if they are already there.
-# Further arguments name more projects to build, such as Cli.
+# Further arguments name more projects to build, such as Cli. ProductionApp is the current test application on the released SDK.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -25,7 +25,13 @@ trap 'rm -rf "$source"' EXIT
 git archive "$release" | tar -x -C "$source"
 
 for project in "${missing[@]}"; do
-    dotnet build "$source/src/$project" --output "$output/$project" -p:RunAnalyzers=false -p:CopyLocalLockFileAssemblies=true \
+    folder=src/$project
+    if [ "$project" = ProductionApp ]; then
+        folder=tests/Slow/$project
+        mkdir -p "$source/$folder"
+        cp "$folder"/*.cs "$folder"/*.csproj "$source/$folder"
+    fi
+    dotnet build "$source/$folder" --output "$output/$project" -p:RunAnalyzers=false -p:CopyLocalLockFileAssemblies=true \
         -p:EnableSourceLink=false
     touch "$output/$project/$release"
 done

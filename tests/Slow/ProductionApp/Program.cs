@@ -18,12 +18,15 @@ builder.AddCoordination()
     .AddCacheInvalidation("/cache")
     .PersistDataProtectionKeys()
     .AddHealthCheck()
-    .AddScheduledJobsHealthCheck();
+    .AddScheduledJobsHealthCheck("jobs");
+if (builder.Configuration.GetValue<bool>("export"))
+    builder.AddCoordination().AddScheduledJob<Export>("export", TimeSpan.FromSeconds(1));
 builder.Services.AddDataProtection().SetApplicationName(name);
 builder.Services.AddHttpClient("services").AddServiceDiscovery();
 
 WebApplication app = builder.Build();
 app.MapHealthChecks("/health");
+app.MapHealthChecks("/ready", new() { Predicate = static check => check.Name != "jobs" });
 app.MapGet("/name", () => name);
 app.MapGet("/session", static (ICoordinationClient client) => client.Session.Id);
 app.MapGet("/vat", static (IOptionsMonitor<Prices> prices) => prices.CurrentValue.Vat);

@@ -100,7 +100,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
         string line = await process.WaitForLineAsync(
             static text => text.Contains(Listening, StringComparison.Ordinal), Hang.Limit, CurrentTest.Cancellation);
         var application = new ProductionApplication(process, _http, new(line.Split(Listening)[1]));
-        await application.WaitForAsync("/health", "Healthy");
+        await application.WaitForAsync("/ready", "Healthy");
         return application;
     }
 
