@@ -29,8 +29,11 @@ internal sealed class JobExecutor(
         if (run is { Attempt: 1, IsManual: false })
             context.Metrics.JobStarted(Name, run.StartTime - run.ScheduledTime);
 
+        // The grace period has its own supervisor, because it also limits the recording of the outcome.
+        using var grace = new AttemptSupervisor(context, store, run);
+        grace.CancelOnShutdown(_gracePeriod, stopping);
         long began = context.Time.GetTimestamp();
-        (ScheduledJobOutcome outcome, Exception? error, string? reason) = await InvokeAsync(record, holder, views, stopping);
+        (ScheduledJobOutcome outcome, Exception? error, string? reason) = await InvokeAsync(record, holder, views, stopping, grace.Token);
         TimeSpan duration = context.Time.GetElapsedTime(began);
         string? message = reason ?? (error is null ? null : Describe(error));
         if (error is not null)
@@ -39,7 +42,7 @@ internal sealed class JobExecutor(
         bool isRecorded = false;
         try
         {
-            isRecorded = await TryRecordAsync(run with { Outcome = outcome, Duration = duration, Error = message }, holder);
+            isRecorded = await TryRecordAsync(run with { Outcome = outcome, Duration = duration, Error = message }, holder, grace.Token);
         }
         finally
         {
@@ -77,18 +80,18 @@ internal sealed class JobExecutor(
     }
 
     private async Task<(ScheduledJobOutcome Outcome, Exception? Error, string? Reason)> InvokeAsync(
-        JobRecord record, IFenced holder, IObservable<JobView?> views, CancellationToken stopping)
+        JobRecord record, IFenced holder, IObservable<JobView?> views, CancellationToken stopping, CancellationToken graceEnded)
     {
         ScheduledJobRun run = record.Runs[0];
         using var supervisor = new AttemptSupervisor(context, store, run);
-        supervisor.CancelOnShutdown(_gracePeriod, stopping);
         supervisor.CancelOnRequest(views);
         if (options.Timeout is { } timeout)
             supervisor.CancelAfter(timeout, options.TimeProvider ?? context.Time);
         if (record.Details?.NextOccurrence is { } next)
             supervisor.ReportOverrun(next, options.TimeProvider ?? context.Time);
 
-        using CancellationTokenSource work = holder.CreateLinkedTokenSource(supervisor.Token);
+        using var canceled = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Token, graceEnded);
+        using CancellationTokenSource work = holder.CreateLinkedTokenSource(canceled.Token);
         Exception? error = null;
         try
         {
@@ -128,19 +131,26 @@ internal sealed class JobExecutor(
     }
 
     /// <returns>False if the attempt counts as lost.</returns>
-    private async Task<bool> TryRecordAsync(ScheduledJobRun ended, IFenced holder)
+    private async Task<bool> TryRecordAsync(ScheduledJobRun ended, IFenced holder, CancellationToken graceEnded)
     {
-        try
+        DateTimeOffset now = options.TimeProvider?.GetUtcNow() ?? ended.StartTime + ended.Duration.GetValueOrDefault();
+
+        // A success is recorded even without the lock, so that it is not repeated after an outage. A failure is not, because the outage
+        // may have caused it.
+        return await TryWriteAsync(holder, holder.HandleLostToken)
+            || (ended.Outcome == ScheduledJobOutcome.Succeeded && await TryWriteAsync(guard: null, graceEnded));
+
+        async Task<bool> TryWriteAsync(IFenced? guard, CancellationToken lost)
         {
-            // A finished attempt is recorded even without the lock, so that it is not repeated after an outage.
-            IFenced? guard = ended.Outcome == ScheduledJobOutcome.Interrupted ? holder : null;
-            DateTimeOffset now = options.TimeProvider?.GetUtcNow() ?? ended.StartTime + ended.Duration.GetValueOrDefault();
-            JobRecord? stored = await store.UpdateAsync(guard, record => record is null ? null : JobRules.End(record, ended, now, options));
-            return stored?.Runs.Any(run => run.FencingToken == ended.FencingToken && run.Duration is not null) == true;
-        }
-        catch (SessionLostException)
-        {
-            return false;
+            try
+            {
+                JobRecord? stored = await store.UpdateAsync(guard, record => record is null ? null : JobRules.End(record, ended, now, options), lost);
+                return stored?.Runs.Any(run => run.FencingToken == ended.FencingToken && run.Duration is not null) == true;
+            }
+            catch (SessionLostException)
+            {
+                return false;
+            }
         }
     }
 

@@ -5,6 +5,13 @@ namespace Coordination.Recipes;
 /// <summary>Applies an operator's requests to a job record, and refuses those that would have no effect.</summary>
 internal static class JobRequests
 {
+    public static JobRecord Pause(JobRecord record)
+    {
+        foreach (WaitingRun rerun in record.Attempts?.Pending.Where(static run => run.RetryTime is null) ?? [])
+            record = record with { Attempts = record.Attempts!.Without(rerun) };
+        return record with { Paused = true, Triggered = false, Next = null };
+    }
+
     public static JobRecord Cancel(JobRecord record, IReadOnlyList<string> instances)
     {
         ScheduledJobRun? run = record.Unfinished;

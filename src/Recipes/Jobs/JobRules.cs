@@ -91,12 +91,14 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     public static DateTimeOffset? NextDue(JobRecord record) =>
         record.Paused ? null : (record.Attempts?.Pending ?? []).Select(static run => run.RetryTime).Append(record.Next).Min();
 
-    private static JobRecord WithoutLateRuns(JobRecord record, DateTimeOffset now, bool wasJustLocked)
+    private JobRecord WithoutLateRuns(JobRecord record, DateTimeOffset now, bool wasJustLocked)
     {
         if (record.Unfinished is { IsManual: false } run)
         {
-            // A lost attempt has no recorded end, but it ran for as long as the lock was held.
-            DateTimeOffset ended = run.StartTime + run.Duration ?? (wasJustLocked ? now : run.StartTime);
+            // A lost attempt has no recorded end, but it ran for as long as the lock was held. However, the lock of a dead instance also
+            // outlasts an outage of the servers, so it proves nothing once a later occurrence has come.
+            bool isSuperseded = schedule.After(run.ScheduledTime) <= now;
+            DateTimeOffset ended = run.StartTime + run.Duration ?? (wasJustLocked && !isSuperseded ? now : run.StartTime);
             if (now - ended > Tolerance)
                 record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Abandoned, Error = Skipped });
         }
@@ -117,7 +119,11 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
 
         if (record.Triggered)
             return (record with { Triggered = false }, new(now, Attempt: 1, IsManual: true));
-        if (attempts.Pending.FirstOrDefault(run => run.RetryTime is null || (!record.Paused && run.RetryTime <= now)) is { } waiting)
+
+        // Waiting runs and due occurrences take turns, so that neither can keep the other from running.
+        bool isTurnOfSchedule = record.Next <= now && record.Runs is not [{ Attempt: 1, IsManual: false }, ..];
+        WaitingRun? waiting = attempts.Pending.FirstOrDefault(run => run.RetryTime is null || (!record.Paused && run.RetryTime <= now));
+        if (waiting is not null && !isTurnOfSchedule)
             return (record with { Attempts = attempts.Without(waiting), Losses = 0 }, waiting);
         if (record.Next is not { } next || next > now)
             return (record, null);

@@ -128,9 +128,9 @@ internal sealed class JobRunner
             return;
         }
 
-        if (!_clock.IsReplaced && !_clock.NeedsSample)
+        bool isLost = view!.ReadRecord()?.Unfinished is { Outcome: ScheduledJobOutcome.Running };
+        if (!_clock.IsReplaced && (isLost || !_clock.NeedsSample))
         {
-            bool isLost = view!.ReadRecord()?.Unfinished is { Outcome: ScheduledJobOutcome.Running };
             await Task.Delay((isLost ? LateResult : TimeSpan.Zero) + (Spread * Random.Shared.NextDouble()), _context.Time, stopping);
             if (!HasWork(_watch.View, out _))
                 return;
@@ -192,7 +192,7 @@ internal sealed class JobRunner
             record ??= _rules.Create(_testStart ?? now);
             before ??= record;
             return _rules.Advance(record, now, handle.FencingToken, wasJustLocked);
-        });
+        }, handle.HandleLostToken);
         _steps.Succeeded();
         _testStart = null;
         ScheduledJobRun? run = after?.RunOf(handle.FencingToken);

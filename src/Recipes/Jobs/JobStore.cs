@@ -46,15 +46,15 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
     /// Updates the job record in a transaction that commits only if the lock is still held. Retries after version conflicts and outages
     /// until the lock is lost.
     /// </summary>
-    /// <param name="holder">The job's lock, or null to write without it and retry until the client is closed.</param>
+    /// <param name="holder">The job's lock, or null to write without it.</param>
     /// <param name="change">
     /// Returns the new record. It must be idempotent, because it can receive its own result after a lost reply.
     /// </param>
+    /// <param name="lost">Ends the retries.</param>
     /// <returns>The stored record.</returns>
     /// <exception cref="SessionLostException">The lock was lost.</exception>
-    public async Task<JobRecord?> UpdateAsync(IFenced? holder, Func<JobRecord?, JobRecord?> change)
+    public async Task<JobRecord?> UpdateAsync(IFenced? holder, Func<JobRecord?, JobRecord?> change, CancellationToken lost)
     {
-        CancellationToken lost = holder?.HandleLostToken ?? CancellationToken.None;
         while (!lost.IsCancellationRequested)
         {
             TransactionOutcome outcome;

@@ -63,10 +63,10 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     public Task<ScheduledJobStatus> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(StoreOf(name), static record => record with { Triggered = true }, cancellationToken);
 
-    /// <summary>Skips the job's occurrences until it is resumed, and withdraws a waiting trigger. A run in progress continues.</summary>
+    /// <summary>Skips the job's occurrences until it is resumed, and withdraws waiting triggers and reruns. A run in progress continues.</summary>
     /// <inheritdoc cref="TriggerAsync" path="/*[not(self::summary)]"/>
     public Task<ScheduledJobStatus> PauseAsync(string name, CancellationToken cancellationToken = default) =>
-        ChangeAsync(StoreOf(name), static record => record with { Paused = true, Triggered = false, Next = null }, cancellationToken);
+        ChangeAsync(StoreOf(name), JobRequests.Pause, cancellationToken);
 
     /// <summary>Resumes a paused job with its next occurrence.</summary>
     /// <inheritdoc cref="TriggerAsync" path="/*[not(self::summary)]"/>

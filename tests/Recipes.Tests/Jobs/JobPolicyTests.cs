@@ -51,6 +51,81 @@ public sealed class JobPolicyTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
+    public async Task A_run_that_throws_as_its_session_is_lost_is_repeated()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        await using var app = new JobApplication();
+        await app.StartAsync(client);
+        JobAttempt attempt = await StartNightRunAsync(app);
+        client.Before = async (_, _, _) =>
+        {
+            client.Before = null;
+            await fixture.EndSessionAsync(client);
+        };
+
+        attempt.End.SetException(new SessionLostException("The guarded write was refused.", StatePath));
+
+        ScheduledJobStatus job = await UntilAsync(fixture.NewClient(), static job => job.Runs is [_, _] or [{ Duration: not null }]);
+        Assert.Equal((Night, 2), (job.Runs[0].ScheduledTime, job.Runs[0].Attempt));
+    }
+
+    [Fact]
+    public async Task A_success_that_cannot_be_recorded_delays_shutdown_only_for_the_grace_period()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        await using var app = new JobApplication();
+        IHost host = await app.StartAsync(client);
+        JobAttempt attempt = await StartNightRunAsync(app);
+        CancellationToken lost = attempt.Context.Lock.HandleLostToken;
+        client.Before = async (_, _, _) =>
+        {
+            client.Before = static (_, path, _) => path == StatePath ? throw new SessionLostException("No quorum.", StatePath) : Task.CompletedTask;
+            await fixture.EndSessionAsync(client);
+            throw new SessionLostException("No quorum.", StatePath);
+        };
+        attempt.End.SetResult();
+        await RecipeFixture.UntilCancelledAsync(lost);
+
+        await host.StopAsync();
+
+        client.Before = null;
+        Assert.DoesNotContain("did not stop", app.Log.Text(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Waiting_runs_and_due_occurrences_take_turns()
+    {
+        var rules = new JobRules(JobSchedule.Parse("0 * * * *"), skipsMissedRuns: false, "a");
+        JobRecord record = rules.Create(Start);
+        foreach (int hour in (int[])[-3, -2, -1])
+            record = JobRequests.Rerun(record, [], Start.AddHours(hour), Start);
+
+        for (int hour = 0; hour < 4; hour++)
+        {
+            record = rules.Advance(record, Start.AddHours(hour), fencingToken: hour);
+            record = record.WithEndedRun(record.Runs[0] with { Outcome = ScheduledJobOutcome.Succeeded });
+        }
+
+        Assert.Equal([-3, 1, -2, 3], record.Runs.Reverse().Select(static run => (run.ScheduledTime - Start).Hours));
+    }
+
+    [Fact]
+    public async Task A_pause_withdraws_the_waiting_reruns()
+    {
+        await using var app = new JobApplication();
+        var jobs = new ScheduledJobManager(_two);
+        await app.StartAsync(_one);
+        await StartNightRunAsync(app);
+        await jobs.RerunAsync(Name, Night.AddDays(-1));
+
+        await jobs.PauseAsync(Name);
+
+        Assert.Empty((await jobs.GetAsync(Name))!.PendingRuns);
+    }
+
+    [Fact]
     public void A_late_result_does_not_replace_an_attempt_that_has_begun()
     {
         var rules = new JobRules(JobSchedule.Parse("0 2 * * *"), skipsMissedRuns: false, "a");
@@ -148,6 +223,7 @@ public sealed class JobPolicyTests() : RecipeContract(new EmbeddedFixture())
     [InlineData(true, 82 * 60, true, false)]
     [InlineData(false, 30, true, true)]
     [InlineData(false, 82 * 60, false, false)]
+    [InlineData(false, 82 * 60, true, false)]
     public void SkipMissedRuns_repeats_a_run_only_right_after_it_ended(bool wasInterrupted, int minutes, bool wasJustLocked, bool isRepeated)
     {
         var rules = new JobRules(JobSchedule.Parse("0 2 * * *"), skipsMissedRuns: true, "a");
