@@ -23,6 +23,9 @@ internal readonly record struct EntryHeader(ulong ValueId, ulong Generation, lon
 
     public static string FormatTags(ulong[] tags) => string.Concat(tags.Select(static tag => $"{tag:x16}"));
 
+    /// <summary>Returns a copy whose ID depends on all fields, so that one ID never stands for two sets of tags.</summary>
+    public EntryHeader WithDerivedId() => this with { ValueId = Buckets.Hash(Format()) };
+
     /// <summary>Returns the header as a string, which every cache can store without a serializer of ours.</summary>
     public string Format() => $"{ValueId:x16}{Generation:x16}{KeyZxid:x16}{TagZxid:x16}{FormatTags(Tags)}";
 

@@ -80,7 +80,7 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
                 if (await FindAsync(headerKey, level, CancellationToken.None).ConfigureAwait(false) is not { } text)
                     continue;
                 EntryHeader header = EntryHeader.Parse(text);
-                if (removed.IsRemoved(change.Hash, header, []))
+                if (!removed.IsBehind(header) && removed.IsRemoved(change.Hash, header, []))
                     ids.Add(header.ValueId);
             }
 

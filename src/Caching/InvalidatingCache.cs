@@ -11,6 +11,8 @@ namespace Coordination.Caching;
 internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, RemovalTracker removals, RemovalQueue queue, bool allowStale)
     : HybridCache
 {
+    private const HybridCacheEntryFlags NoWrites = HybridCacheEntryFlags.DisableLocalCacheWrite | HybridCacheEntryFlags.DisableDistributedCacheWrite;
+
     /// <summary>An outdated header in memory is replaced from the distributed cache, and an outdated one there by a new header.</summary>
     private static readonly HybridCacheEntryFlags[] HeaderSources =
     [
@@ -47,13 +49,9 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
             return await store.BypassAsync(shared, state, factory, options, cancellationToken).ConfigureAwait(false);
         }
 
-        if (read.Tags.AsSpan().ContainsAnyExcept(header.Tags))
-            factory = AddingTags(factory, read, header);
-        T value = await inner.GetOrCreateAsync(EntryStore.ValueKey(key, header.ValueId), state, factory, options, tags: null, cancellationToken)
-            .ConfigureAwait(false);
-        if (read.Rejects(header))
-            _ = store.DeleteValueAsync(key, header.ValueId);
-        return value;
+        return read.Tags.AsSpan().ContainsAnyExcept(header.Tags)
+            ? await GetWithMoreTagsAsync(read, header, state, factory, cancellationToken).ConfigureAwait(false)
+            : await GetValueAsync(read, header, state, factory, cancellationToken).ConfigureAwait(false);
     }
 
     public override async ValueTask SetAsync<T>(
@@ -135,14 +133,38 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
         return WaitUntilPublishedAsync(tag == "*" ? queue.Add(Buckets.All, 0) : queue.Add(Buckets.OfTag(hash), hash));
     }
 
-    /// <summary>Makes a factory add its tags to the header of another caller, whose factory failed or whose value was evicted.</summary>
-    private Func<TState, CancellationToken, ValueTask<T>> AddingTags<TState, T>(
-        Func<TState, CancellationToken, ValueTask<T>> factory, Read read, EntryHeader header) => async (state, token) =>
+    private async ValueTask<T> GetValueAsync<TState, T>(
+        Read read, EntryHeader header, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
     {
-        string text = (header with { Tags = [.. header.Tags.Union(read.Tags)] }).Format();
-        await inner.SetAsync(EntryStore.HeaderKey(read.Key, read.Removed), text, read.Options, tags: null, token).ConfigureAwait(false);
-        return await factory(state, token).ConfigureAwait(false);
-    };
+        string valueKey = EntryStore.ValueKey(read.Key, header.ValueId);
+        T value = await inner.GetOrCreateAsync(valueKey, state, factory, read.Options, tags: null, cancellationToken).ConfigureAwait(false);
+        if (read.Rejects(header))
+            _ = store.DeleteValueAsync(read.Key, header.ValueId);
+        return value;
+    }
+
+    /// <summary>
+    /// Reads through a header that lacks some of the reader's tags. A missing value is loaded under a new ID, because copies of this header
+    /// would still lead to it after one of those tags was removed.
+    /// </summary>
+    private async ValueTask<T> GetWithMoreTagsAsync<TState, T>(
+        Read read, EntryHeader header, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
+    {
+        // Only the first read copies a value into memory. Only the second can tell a stored default value from a miss.
+        T found = await ReadAsync(HybridCacheEntryFlags.DisableUnderlyingData).ConfigureAwait(false);
+        return default(T) is null && found is not null ? found : await ReadAsync(NoWrites).ConfigureAwait(false);
+
+        ValueTask<T> ReadAsync(HybridCacheEntryFlags flags) =>
+            GetValueAsync(read with { Options = store.AddFlags(read.Options, flags) }, header, state, LoadAsync, cancellationToken);
+
+        async ValueTask<T> LoadAsync(TState own, CancellationToken token)
+        {
+            EntryHeader tagged = (header with { Tags = [.. header.Tags.Union(read.Tags)] }).WithDerivedId();
+            string headerKey = EntryStore.HeaderKey(read.Key, read.Removed);
+            await inner.SetAsync(headerKey, tagged.Format(), read.Options, tags: null, token).ConfigureAwait(false);
+            return await GetValueAsync(read, tagged, own, factory, token).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Returns a header that is not removed, and deletes the values of the removed ones that it finds.</summary>
     private async ValueTask<EntryHeader> GetHeaderAsync(Read read, CancellationToken cancellationToken)
@@ -156,6 +178,8 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
                 break;
 
             EntryHeader header = EntryHeader.Parse(text);
+            if (read.Removed.IsBehind(header))
+                continue;
             if (!read.Rejects(header))
                 return header;
             _ = store.DeleteValueAsync(read.Key, header.ValueId);

@@ -41,8 +41,7 @@ internal sealed class RemovalState
     public EntryHeader NewHeader(ulong key, ulong[] tags)
     {
         long tagZxid = tags.Select(tag => ZxidOf(Buckets.OfTag(tag))).DefaultIfEmpty().Max();
-        var header = new EntryHeader(0, Generation, ZxidOf(Buckets.OfKey(key)), tagZxid, tags);
-        return header with { ValueId = Buckets.Hash(header.Format()) };
+        return new EntryHeader(0, Generation, ZxidOf(Buckets.OfKey(key)), tagZxid, tags).WithDerivedId();
     }
 
     /// <summary>If a key's last change was <c>SetAsync</c>, returns the header of that value, without its tags.</summary>
@@ -61,6 +60,9 @@ internal sealed class RemovalState
         || IsRemovedAfter(header.KeyZxid, Buckets.OfKey(key), key)
         || IsAnyRemovedAfter(header.TagZxid, header.Tags)
         || IsAnyRemovedAfter(header.TagZxid, readerTags);
+
+    /// <summary>Returns whether a header may be of a generation that this instance has yet to see. Its value must not be deleted.</summary>
+    public bool IsBehind(EntryHeader header) => header.Generation != Generation && header.KeyZxid > ZxidOf(Buckets.All);
 
     /// <summary>Records a bucket's data, unless it is already known. Both the watch and this instance's own writes report it.</summary>
     public void Record(int bucket, ZnodeStat stat, string data)

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.Caching.Hybrid;
 
 namespace Coordination.Integrations.Tests;
 
@@ -212,6 +213,49 @@ public sealed class ExactInvalidationTests(ServerFixture fixture) : IClassFixtur
         await instance.Cache.RemoveByTagAsync("red");
 
         Assert.Null(await instance.FindAsync("a"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_value_removed_by_tag_stays_removed_for_a_reader_whose_own_load_without_tags_had_failed(bool isSameInstance)
+    {
+        await using CacheInstance reader = await StartAsync(), other = await StartAsync();
+        await Assert.ThrowsAsync<IOException>(() => reader.Cache.GetOrCreateAsync<string>("a", static _ => throw new IOException()).AsTask());
+        await (isSameInstance ? reader : other).GetAsync("a", "old", "red");
+        _shared.BeforeChange = static () => throw new IOException();
+
+        await reader.Cache.RemoveByTagAsync("red");
+
+        Assert.Equal("new", await reader.GetAsync("a", "new"));
+    }
+
+    [Fact]
+    public async Task A_reader_with_other_tags_gets_a_set_value_of_zero_and_keeps_it_in_memory()
+    {
+        await using CacheInstance first = await StartAsync();
+        await first.Cache.SetAsync("a", 0);
+        await using CacheInstance second = await StartAsync();
+        HybridCacheEntryOptions memoryOnly = new() { Flags = HybridCacheEntryFlags.DisableDistributedCache };
+
+        Assert.Equal(0, await second.Cache.GetOrCreateAsync("a", static _ => ValueTask.FromResult(1), tags: ["red"]));
+        Assert.Equal(0, await second.Cache.GetOrCreateAsync("a", static _ => ValueTask.FromResult(2), memoryOnly, ["red"]));
+    }
+
+    [Fact]
+    public async Task An_instance_that_missed_the_removal_of_all_entries_does_not_delete_a_value_that_was_set_afterwards()
+    {
+        await using EmbeddedLink link = fixture.Server.OpenLink();
+        await using CacheInstance first = await StartAsync(), second = await StartAsync(link, serveStale: true);
+        await link.RefuseAsync();
+        await first.Cache.RemoveByTagAsync("*");
+        await first.Cache.SetAsync("a", "set");
+
+        await second.GetAsync("a", "loaded");
+
+        await using CacheInstance started = await StartAsync();
+        Assert.Equal("set", await started.GetAsync("a", "loaded"));
+        link.Restore();
     }
 
     [Fact]
