@@ -19,7 +19,7 @@ internal sealed class EndpointLockFilter
         {
             filter = new();
             endpoint.Metadata.Add(filter);
-            endpoint.FilterFactories.Add((context, next) => filter.Install(context, next, endpoint.DisplayName));
+            endpoint.FilterFactories.Add((context, next) => filter.Install(context, next, endpoint));
             if (endpoint.RequestDelegate is { } inner)
                 endpoint.RequestDelegate = context => RequestLocks.Of(context).RunAsync(context, inner);
         }
@@ -27,18 +27,19 @@ internal sealed class EndpointLockFilter
         filter._templates.Add(template);
     }
 
-    private EndpointFilterDelegate Install(EndpointFilterFactoryContext factory, EndpointFilterDelegate next, string? endpoint)
+    private EndpointFilterDelegate Install(EndpointFilterFactoryContext factory, EndpointFilterDelegate next, EndpointBuilder endpoint)
     {
         if (factory.ApplicationServices.GetService<IServiceProviderIsService>()?.IsService(typeof(IDistributedLockProvider)) == false)
             throw PackageSetup.NotRegistered();
 
-        Func<IList<object?>, RequiredLock>[] names = [.. _templates.Select(template => template.Bind(factory.MethodInfo, endpoint))];
+        Func<IList<object?>, RequiredLock>[] names = [.. _templates.Select(template => template.Bind(factory.MethodInfo, endpoint.DisplayName))];
         int[] tokens =
         [
             .. from parameter in factory.MethodInfo.GetParameters()
                where parameter.ParameterType == typeof(CancellationToken)
                select parameter.Position,
         ];
+        LockResponses.AddTo(endpoint.Metadata);
         IsInstalled = true;
         return async invocation =>
         {

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text;
+using Coordination.Recipes;
 
 namespace Coordination.AspNetCore;
 
@@ -11,7 +12,7 @@ internal sealed class LockTemplate
     /// <summary>Literal text at even indexes, and the names of placeholders at odd indexes.</summary>
     private readonly string[] _parts;
 
-    public LockTemplate(string template, TimeSpan timeout)
+    public LockTemplate(string template, TimeSpan timeout, TimeSpan? maximumHoldTime)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(template);
         if (timeout != System.Threading.Timeout.InfiniteTimeSpan)
@@ -28,11 +29,14 @@ internal sealed class LockTemplate
             throw new ArgumentException($"The braces in the lock name '{template}' do not match.", nameof(template));
         Text = template;
         Timeout = timeout;
+        MaximumHoldTime = LockOptions.CheckHoldTime(maximumHoldTime);
     }
 
     public string Text { get; }
 
     public TimeSpan Timeout { get; }
+
+    public TimeSpan? MaximumHoldTime { get; }
 
     /// <summary>Finds a parameter of the handler for each placeholder.</summary>
     /// <returns>A function that builds the lock name from the handler's arguments.</returns>
@@ -48,15 +52,15 @@ internal sealed class LockTemplate
             for (int i = 0; i < placeholders.Length; i++)
             {
                 if (placeholders[i].Format(arguments) is not { } value)
-                    return new("", Timeout, InvalidPlaceholder: _parts[(2 * i) + 1]);
+                    return new("", this, InvalidPlaceholder: _parts[(2 * i) + 1]);
                 name.Append(value).Append(_parts[(2 * i) + 2]);
             }
 
-            return new(name.ToString(), Timeout);
+            return new(name.ToString(), this);
         };
     }
 }
 
 /// <summary>A lock that one request needs.</summary>
 /// <param name="InvalidPlaceholder">The placeholder whose value cannot be part of a lock name, if any.</param>
-internal sealed record RequiredLock(string Name, TimeSpan Timeout, string? InvalidPlaceholder = null);
+internal sealed record RequiredLock(string Name, LockTemplate Template, string? InvalidPlaceholder = null);

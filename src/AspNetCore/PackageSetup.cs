@@ -4,6 +4,7 @@ using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.AspNetCore.Mvc.Controllers;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
@@ -22,6 +23,7 @@ internal sealed class PackageSetup : IStartupFilter
         services.TryAddScoped<RequestLocks>();
         services.TryAddScoped<IDistributedLockHandle, InjectedHandle>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PackageSetup>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockResponses>());
     }
 
     public static InvalidOperationException NotRegistered() =>

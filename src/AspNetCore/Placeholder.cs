@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace Coordination.AspNetCore;
@@ -56,9 +57,8 @@ internal sealed class Placeholder(int position, IReadOnlyList<PropertyInfo> prop
             _ => Convert.ToString(value, CultureInfo.InvariantCulture),
         };
 
-        // Reject a slash, which would let a request create znodes inside another lock. Escaping the slash is not an option, because the
-        // result would be a different lock from the one that CreateLock returns for the same name.
-        return text is { Length: > 0 and <= MaxLength } && !text.Contains('/', StringComparison.Ordinal) ? text : null;
+        // An unescaped slash would let a request create znodes inside another lock.
+        return text is { Length: > 0 and <= MaxLength } ? DistributedLockName.Escape(text) : null;
     }
 
     private static bool HasOneSpelling(Type type) =>

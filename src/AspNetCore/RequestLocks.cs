@@ -13,16 +13,33 @@ namespace Coordination.AspNetCore;
 /// </summary>
 internal sealed class RequestLocks
 {
+    private const string RetryAfterConflict = "1";
+    private const string RetryAfterOutage = "5";
+
     private readonly Dictionary<string, IDistributedLockHandle> _held = [];
     private readonly Stack<IDisposable> _links = [];
 
     /// <summary>The source of the <c>RequestAborted</c> token that parameter binding copies before any lock is acquired.</summary>
     private CancellationTokenSource? _bindingSource;
+    private LockScope? _scope;
+    private bool _isUnavailable;
 
     /// <summary>The handle of the lock that was declared last, while the request holds it.</summary>
     public IDistributedLockHandle? Handle { get; private set; }
 
-    private bool IsLost => _held.Values.Any(static handle => handle.HandleLostToken.IsCancellationRequested);
+    private bool IsLost
+    {
+        get
+        {
+            foreach ((_, IDistributedLockHandle handle) in _held)
+            {
+                if (handle.HandleLostToken.IsCancellationRequested)
+                    return true;
+            }
+
+            return false;
+        }
+    }
 
     public static RequestLocks Of(HttpContext context) =>
         context.RequestServices.GetService<RequestLocks>() ?? throw PackageSetup.NotRegistered();
@@ -33,6 +50,7 @@ internal sealed class RequestLocks
         CancellationToken aborted = context.RequestAborted;
         using var bindingSource = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         (_bindingSource, context.RequestAborted) = (bindingSource, bindingSource.Token);
+        using LockScope scope = _scope = LockScope.Enter(context.GetEndpoint());
         bool wasLost;
         try
         {
@@ -46,7 +64,11 @@ internal sealed class RequestLocks
         finally
         {
             (_bindingSource, context.RequestAborted) = (null, aborted);
-            await ReleaseAsync();
+
+            // A release that outlasts this wait continues in the background. A request that found no server has waited long enough.
+            TimeSpan wait = _isUnavailable ? TimeSpan.Zero : DistributedLockProvider.RequestOutageTimeout;
+            TimeProvider time = context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
+            await ReleaseAsync().WaitAsync(wait, time, CancellationToken.None).ConfigureAwait(RetryRules.NoThrow);
         }
 
         if (wasLost)
@@ -62,26 +84,34 @@ internal sealed class RequestLocks
             return Problem(
                 StatusCodes.Status400BadRequest,
                 "A value is not valid.",
-                $"'{invalid.InvalidPlaceholder}' must have 1 to {Placeholder.MaxLength} characters and cannot contain '/'.");
+                $"'{invalid.InvalidPlaceholder}' must have 1 to {Placeholder.MaxLength} characters.");
         }
 
-        IDistributedLockProvider locks = context.RequestServices.GetRequiredService<IDistributedLockProvider>();
         try
         {
             // Acquire the locks in name order, so that two requests cannot deadlock.
-            foreach ((string name, TimeSpan timeout, _) in required.OrderBy(static one => one.Name, StringComparer.Ordinal))
+            RequiredLock[] ordered = required.Length == 1 ? required : [.. required.OrderBy(static one => one.Name, StringComparer.Ordinal)];
+            foreach ((string name, LockTemplate template, _) in ordered)
             {
                 if (_held.ContainsKey(name))
                     continue;
-                if (await locks.CreateLock(name).TryAcquireAsync(timeout, context.RequestAborted) is not { } handle)
+                if (await CreateLock(context, name, required).TryAcquireAsync(template.Timeout, context.RequestAborted) is not { } handle)
+                {
+                    context.Response.Headers.RetryAfter = RetryAfterConflict;
                     return Problem(StatusCodes.Status409Conflict, "The resource is locked.", $"The lock '{name}' is in use. Try again later.");
+                }
+
                 _held.Add(name, handle);
+                _scope?.Add(handle);
                 Link(context, handle);
             }
         }
         catch (Exception e) when (e is Polly.ExecutionRejectedException
             or CoordinationException { Code: ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.NotReadOnly })
         {
+            _isUnavailable = true;
+            context.Response.Headers.RetryAfter = RetryAfterOutage;
+
             // The exception lists the servers' addresses, which a response must not reveal. The client logs them.
             return Problem(StatusCodes.Status503ServiceUnavailable, "Locks are unavailable.", "The request was not processed. Try again later.");
         }
@@ -98,6 +128,22 @@ internal sealed class RequestLocks
             throw new OperationCanceledException("The lock of the request was lost.");
     }
 
+    private static IDistributedLock CreateLock(HttpContext context, string name, RequiredLock[] required)
+    {
+        IDistributedLockProvider locks = context.RequestServices.GetRequiredService<IDistributedLockProvider>();
+        if (locks is DistributedLockProvider own)
+            locks = own.ForRequests;
+
+        // An endpoint and its group can name the same lock. The limit that was declared last applies.
+        foreach (RequiredLock one in required)
+        {
+            if (one.Template.MaximumHoldTime is { } limit && one.Name == name)
+                locks = locks.WithMaximumHoldTime(limit);
+        }
+
+        return locks.CreateLock(name);
+    }
+
     private static async Task ReportLossAsync(HttpContext context)
     {
         HttpResponse response = context.Response;
@@ -109,10 +155,11 @@ internal sealed class RequestLocks
         }
 
         response.Clear();
+        response.Headers.RetryAfter = RetryAfterOutage;
         await Problem(
             StatusCodes.Status503ServiceUnavailable,
             "The lock was lost.",
-            "The lock was lost while the request was running. Some or all of its work may have been done.").ExecuteAsync(context);
+            "The request lost its lock or held it for too long. Some or all of its work may have been done.").ExecuteAsync(context);
     }
 
     private static ProblemHttpResult Problem(int status, string title, string detail) =>
@@ -126,12 +173,13 @@ internal sealed class RequestLocks
         context.RequestAborted = linked.Token;
     }
 
-    private async Task ReleaseAsync()
+    private Task ReleaseAsync()
     {
         Handle = null;
         while (_links.TryPop(out IDisposable? link))
             link.Dispose();
-        await Task.WhenAll(_held.Values.Select(static handle => handle.DisposeAsync().AsTask()));
+        Task release = Task.WhenAll(_held.Values.Select(static handle => handle.DisposeAsync().AsTask()));
         _held.Clear();
+        return release;
     }
 }

@@ -19,6 +19,13 @@ public sealed class RequireLockAttribute(string template) : Attribute, IActionMo
     /// <summary>Gets or sets how long a request waits for the lock, or -1 to wait indefinitely. The default is 1000.</summary>
     public int TimeoutMilliseconds { get; set; } = LockTemplate.DefaultTimeoutMilliseconds;
 
+    /// <summary>
+    /// Gets or sets how long a request can hold the lock before it is canceled. The default, 0, uses <see cref="LockOptions.MaximumHoldTime"/>.
+    /// </summary>
+    public int MaximumHoldTimeMilliseconds { get; set; }
+
+    private TimeSpan? MaximumHoldTime => MaximumHoldTimeMilliseconds == 0 ? null : TimeSpan.FromMilliseconds(MaximumHoldTimeMilliseconds);
+
     void IActionModelConvention.Apply(ActionModel action) => AddTo(action);
 
     void IControllerModelConvention.Apply(ControllerModel controller)
@@ -27,5 +34,6 @@ public sealed class RequireLockAttribute(string template) : Attribute, IActionMo
             AddTo(action);
     }
 
-    private void AddTo(ActionModel action) => ActionLockFilter.Add(action, new(Template, TimeSpan.FromMilliseconds(TimeoutMilliseconds)));
+    private void AddTo(ActionModel action) =>
+        ActionLockFilter.Add(action, new(Template, TimeSpan.FromMilliseconds(TimeoutMilliseconds), MaximumHoldTime));
 }

@@ -106,6 +106,7 @@ public static class CoordinationRecipesBuilderExtensions
         services.AddOptions<LockOptions>(name)
             .Validate(static o => ZnodePath.Violation(o.BasePath) is null, "LockOptions.BasePath is not a valid znode path.")
             .ValidateOnStart();
+        services.AddRecipeOptions<LockOptions>(name, configure: null, static o => LockOptions.HoldTimeViolation(o.MaximumHoldTime));
         if (key is null)
         {
             services.TryAddSingleton(s => NewContext(s, s.GetRequiredService<ICoordinationClient>(), name));

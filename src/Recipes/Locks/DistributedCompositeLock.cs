@@ -64,7 +64,11 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
                 // If the session was lost partway, the first locks are gone. Acquire all of them again.
                 complete = holds.Values.All(static hold => hold.IsHeld);
                 if (complete)
+                {
+                    foreach (Hold hold in holds.Values)
+                        HoldTimeLimit.Start(hold, locks[0].MaximumHoldTime);
                     return new(context, [.. locks.Select(part => holds[PathOf(part.Request)])]);
+                }
             }
             finally
             {

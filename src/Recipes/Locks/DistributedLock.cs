@@ -10,14 +10,17 @@ internal sealed class DistributedLock : IDistributedLock
 {
     private readonly HoldRequest _request;
 
-    public DistributedLock(RecipeContext context, string name, ZnodePath path, LockOptions options)
+    public DistributedLock(RecipeContext context, string name, ZnodePath path, LockOptions options, TimeSpan? outageTimeout = null)
     {
         Name = name;
+        MaximumHoldTime = LockOptions.CheckHoldTime(options.MaximumHoldTime);
         var queue = new ContenderQueue(context, path, QueueRules.Mutex(options.Naming)) { TemporaryParentsUnder = options.TemporaryParentsOf(path) };
-        _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(context), options.Policy);
+        _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(context), options.Policy) { OutageTimeout = outageTimeout };
     }
 
     public string Name { get; }
+
+    public TimeSpan? MaximumHoldTime { get; }
 
     public HoldRequest Request => _request;
 
@@ -26,7 +29,7 @@ internal sealed class DistributedLock : IDistributedLock
     {
         LockTimeout.Check(timeout);
         await CallerContext.Leave();
-        return await _request.RunAsync(timeout, position: null, cancellationToken) is { } hold ? new LockHandle(hold) : null;
+        return await _request.RunAsync(timeout, position: null, cancellationToken) is { } hold ? new LockHandle(hold, MaximumHoldTime) : null;
     }
 
     public ValueTask<IDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
@@ -54,7 +57,8 @@ internal sealed class DistributedLock : IDistributedLock
     {
         TimeSpan wait = LockTimeout.Of(timeout);
         await CallerContext.Leave();
-        return new LockHandle(await _request.RunAsync(wait, position, cancellationToken)
-            ?? throw LockTimeout.Passed($"the lock {LockTimeout.Describe(Name, _request.Queue.Path)}", wait));
+        Hold hold = await _request.RunAsync(wait, position, cancellationToken)
+            ?? throw LockTimeout.Passed($"the lock {LockTimeout.Describe(Name, _request.Queue.Path)}", wait, Name);
+        return new LockHandle(hold, MaximumHoldTime);
     }
 }

@@ -2,9 +2,14 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-internal sealed class DistributedLockProvider(RecipeContext context, LockOptions options) : IDistributedLockProvider
+internal sealed class DistributedLockProvider(RecipeContext context, LockOptions options, TimeSpan? outageTimeout = null) : IDistributedLockProvider
 {
+    public static readonly TimeSpan RequestOutageTimeout = TimeSpan.FromSeconds(5);
+
     private readonly ZnodePath _basePath = options.BasePath;
+
+    /// <summary>The same locks for web requests, which must not wait long for a server that is down.</summary>
+    public DistributedLockProvider ForRequests => field ??= new(context, options, RequestOutageTimeout);
 
     public IDistributedLock CreateLock(string name) => NewLock(name);
 
@@ -34,7 +39,10 @@ internal sealed class DistributedLockProvider(RecipeContext context, LockOptions
         return new DistributedCompositeLock(context, [.. paths.Select(NewLockAt)]);
     }
 
-    private DistributedLock NewLock(string name) => new(context, name, context.Names.ToPath(_basePath, name), options);
+    public IDistributedLockProvider WithMaximumHoldTime(TimeSpan? maximumHoldTime) =>
+        new DistributedLockProvider(context, options.WithMaximumHoldTime(maximumHoldTime), outageTimeout);
+
+    private DistributedLock NewLock(string name) => new(context, name, context.Names.ToPath(_basePath, name), options, outageTimeout);
 
     private DistributedLock NewLockAt(ZnodePath path) => new(context, path.Value, path, options);
 }

@@ -11,10 +11,12 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
     private readonly HoldRequest _read;
     private readonly HoldRequest _write;
     private readonly LockDowngrade _downgrade;
+    private readonly TimeSpan? _maximumHoldTime;
 
     public DistributedReaderWriterLock(RecipeContext context, string name, ZnodePath path, LockOptions options)
     {
         Name = name;
+        _maximumHoldTime = LockOptions.CheckHoldTime(options.MaximumHoldTime);
         QueueRules rules = QueueRules.ReaderWriter(options.Naming);
         ContenderIdentity identity = options.ToIdentity(context);
         ZnodePath? kept = options.TemporaryParentsOf(path);
@@ -81,9 +83,9 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
 
     private async Task<IDistributedLockHandle?> ReadAsync(
         TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) =>
-        await _read.RunAsync(timeout, position, cancellationToken) is { } hold ? new LockHandle(hold) : null;
+        await _read.RunAsync(timeout, position, cancellationToken) is { } hold ? new LockHandle(hold, _maximumHoldTime) : null;
 
     private async Task<IDistributedWriteLockHandle?> WriteAsync(
         TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) =>
-        await _write.RunAsync(timeout, position, cancellationToken) is { } hold ? new WriteLockHandle(hold, _downgrade) : null;
+        await _write.RunAsync(timeout, position, cancellationToken) is { } hold ? new WriteLockHandle(hold, _downgrade, _maximumHoldTime) : null;
 }

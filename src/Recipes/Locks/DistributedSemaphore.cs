@@ -25,12 +25,14 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     private readonly ContenderIdentity _identity;
     private readonly HoldPolicy _policy;
     private readonly HoldRequest _leases;
+    private readonly TimeSpan? _maximumHoldTime;
 
     public DistributedSemaphore(RecipeContext context, string name, ZnodePath path, int maxCount, LockOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
         _context = context;
         _path = path;
+        _maximumHoldTime = LockOptions.CheckHoldTime(options.MaximumHoldTime);
         Name = name;
         MaxCount = maxCount;
         (_identity, _policy) = (options.ToIdentity(context), options.Policy);
@@ -109,10 +111,12 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
 
     private async Task<IDistributedSemaphoreHandle?> AttemptAsync(
         TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) =>
-        await RunAsync(1, timeout, position, cancellationToken) is { } leases ? new SemaphoreHandle(leases[0]) : null;
+        await RunAsync(1, timeout, position, cancellationToken) is { } leases ? new SemaphoreHandle(leases[0], _maximumHoldTime) : null;
 
     private async Task<IDistributedSemaphoreLeases?> AttemptAsync(int count, TimeSpan timeout, CancellationToken cancellationToken) =>
-        await RunAsync(count, timeout, position: null, cancellationToken) is { } leases ? new SemaphoreLeases(_context, leases) : null;
+        await RunAsync(count, timeout, position: null, cancellationToken) is { } leases
+            ? new SemaphoreLeases(_context, leases, _maximumHoldTime)
+            : null;
 
     private async Task<Hold[]?> RunAsync(int count, TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken)
     {

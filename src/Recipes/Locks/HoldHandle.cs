@@ -5,9 +5,12 @@ namespace Coordination.Recipes;
 /// <summary>The base class of the public handles that wrap a <see cref="Hold"/>.</summary>
 /// <param name="hold">The lock or lease.</param>
 /// <param name="type">The public type to name in an <see cref="ObjectDisposedException"/>.</param>
-internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDisposable
+/// <param name="maximumHoldTime">The time from now after which the work is canceled, if any.</param>
+internal abstract class HoldHandle(Hold hold, Type type, TimeSpan? maximumHoldTime) : IAsyncDisposable, IDisposable
 {
     private int _disposed;
+
+    public Hold Hold { get; } = HoldTimeLimit.Start(hold, maximumHoldTime);
 
     public ZnodePath HolderPath => Checked.Contender.Path;
 
@@ -19,21 +22,21 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
     /// Whether ownership has ended or the session deadline has passed. After a process pause, this can be true before
     /// <c>HandleLostToken</c> is canceled.
     /// </summary>
-    public bool IsLost => hold.SafeFor <= TimeSpan.Zero;
+    public bool IsLost => Hold.SafeFor <= TimeSpan.Zero;
 
     /// <inheritdoc cref="Hold.WasFoundDeleted"/>
-    public bool WasFoundDeleted => hold.WasFoundDeleted;
+    public bool WasFoundDeleted => Hold.WasFoundDeleted;
 
     protected Hold Checked
     {
         get
         {
             ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, type);
-            return hold;
+            return Hold;
         }
     }
 
-    public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => hold.ConfirmAsync(cancellationToken);
+    public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => Hold.ConfirmAsync(cancellationToken);
 
     public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
         Checked.CreateLinkedTokenSource(cancellationToken);
@@ -41,24 +44,25 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
     public void Dispose()
     {
         Volatile.Write(ref _disposed, 1);
-        _ = hold.ReleaseAsync();
+        _ = Hold.ReleaseAsync();
     }
 
     public ValueTask DisposeAsync()
     {
         Volatile.Write(ref _disposed, 1);
-        return new(CallerContext.Leave().IsCompleted ? hold.ReleaseAsync() : ReleaseInBackgroundAsync());
+        return new(CallerContext.Leave().IsCompleted ? Hold.ReleaseAsync() : ReleaseInBackgroundAsync());
     }
 
     private async Task ReleaseInBackgroundAsync()
     {
         await CallerContext.Leave();
-        await hold.ReleaseAsync();
+        await Hold.ReleaseAsync();
     }
 }
 
 /// <summary>The public handle of a lease. Concurrent leases have no order, so it has no fencing token.</summary>
-internal sealed class SemaphoreHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedSemaphoreHandle)), IDistributedSemaphoreHandle
+internal sealed class SemaphoreHandle(Hold hold, TimeSpan? maximumHoldTime)
+    : HoldHandle(hold, typeof(IDistributedSemaphoreHandle), maximumHoldTime), IDistributedSemaphoreHandle
 {
     public string LeaseId => HolderPath.Name;
 }

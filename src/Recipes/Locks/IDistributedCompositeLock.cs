@@ -27,7 +27,7 @@ public interface IDistributedCompositeLock
     /// <param name="timeout">The maximum total time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The handle. Dispose it to release all locks.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     ValueTask<IDistributedCompositeLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 

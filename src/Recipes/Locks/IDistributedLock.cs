@@ -33,7 +33,7 @@ public interface IDistributedLock
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     /// <exception cref="SequenceExhaustedException">The sequence counter of the path is exhausted.</exception>
     ValueTask<IDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default);
@@ -46,7 +46,7 @@ public interface IDistributedLock
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     ValueTask<IDistributedLockHandle> AcquireAsync(IProgress<int> position, TimeSpan? timeout, CancellationToken cancellationToken);
 
     /// <summary>Returns the holder and waiters of the lock, with the time when each joined the queue.</summary>

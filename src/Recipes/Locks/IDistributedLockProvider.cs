@@ -56,4 +56,12 @@ public interface IDistributedLockProvider
     /// <param name="paths">The lock paths, in any order. Each refers to the same lock as in <see cref="CreateLockAt"/>.</param>
     /// <returns>The lock.</returns>
     IDistributedCompositeLock CreateCompositeLockAt(params IReadOnlyList<ZnodePath> paths);
+
+    /// <summary>Returns a provider of the same locks with another <see cref="LockOptions.MaximumHoldTime"/>.</summary>
+    /// <param name="maximumHoldTime">The time after which a holder's work is canceled, or <see langword="null"/> for no limit.</param>
+    /// <returns>The new provider. This provider is not changed.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">The time is not positive, or is longer than 49 days.</exception>
+    /// <exception cref="NotSupportedException">A custom provider does not implement this method.</exception>
+    IDistributedLockProvider WithMaximumHoldTime(TimeSpan? maximumHoldTime) =>
+        throw new NotSupportedException($"{GetType().Name} cannot limit the hold time. Implement {nameof(WithMaximumHoldTime)} in it.");
 }

@@ -30,7 +30,7 @@ public interface IDistributedReaderWriterLock
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     ValueTask<IDistributedLockHandle> AcquireReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
@@ -39,7 +39,7 @@ public interface IDistributedReaderWriterLock
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     ValueTask<IDistributedLockHandle> AcquireReadLockAsync(IProgress<int> position, TimeSpan? timeout, CancellationToken cancellationToken);
 
     /// <summary>Tries to acquire the write lock within the timeout. If the call does not return a handle, its znode is deleted.</summary>
@@ -58,7 +58,7 @@ public interface IDistributedReaderWriterLock
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     ValueTask<IDistributedWriteLockHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
@@ -67,7 +67,7 @@ public interface IDistributedReaderWriterLock
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     ValueTask<IDistributedWriteLockHandle> AcquireWriteLockAsync(
         IProgress<int> position, TimeSpan? timeout, CancellationToken cancellationToken);
 

@@ -33,7 +33,7 @@ public interface IDistributedSemaphore
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lease. Dispose it to release it.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     ValueTask<IDistributedSemaphoreHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
@@ -44,7 +44,7 @@ public interface IDistributedSemaphore
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lease. Dispose it to release it.</returns>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     ValueTask<IDistributedSemaphoreHandle> AcquireAsync(IProgress<int> position, TimeSpan? timeout, CancellationToken cancellationToken);
 
     /// <summary>
@@ -75,7 +75,7 @@ public interface IDistributedSemaphore
     /// <exception cref="ArgumentOutOfRangeException">
     /// <paramref name="count"/> is less than 1 or greater than <see cref="MaxCount"/>.
     /// </exception>
-    /// <exception cref="TimeoutException">The timeout elapsed while waiting for another caller.</exception>
+    /// <exception cref="LockTimeoutException">The timeout elapsed while waiting for another caller.</exception>
     ValueTask<IDistributedSemaphoreLeases> AcquireAsync(int count, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
 
     /// <summary>Returns the lease holders and waiters, with the time when each joined the queue.</summary>

@@ -58,7 +58,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
     }
 
     public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
-        new LinkedSource(_holds.Select(static hold => hold.Loss), cancellationToken);
+        new LinkedSource(Array.ConvertAll(_holds, static hold => hold.Loss), cancellationToken);
 
     public void Dispose() => _ = ReleaseAsync();
 
@@ -84,7 +84,8 @@ internal sealed class CompositeLockHandle(RecipeContext context, Hold[] holds) :
     public IReadOnlyList<IFenced> Holds { get; } = holds;
 }
 
-internal sealed class SemaphoreLeases(RecipeContext context, Hold[] holds) : JointHolds(context, holds), IDistributedSemaphoreLeases
+internal sealed class SemaphoreLeases(RecipeContext context, Hold[] holds, TimeSpan? maximumHoldTime)
+    : JointHolds(context, holds), IDistributedSemaphoreLeases
 {
-    public IReadOnlyList<IDistributedSemaphoreHandle> Leases { get; } = [.. holds.Select(static hold => new SemaphoreHandle(hold))];
+    public IReadOnlyList<IDistributedSemaphoreHandle> Leases { get; } = [.. holds.Select(hold => new SemaphoreHandle(hold, maximumHoldTime))];
 }

@@ -3,7 +3,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-internal class LockHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedLockHandle)), IDistributedLockHandle
+internal class LockHandle(Hold hold, TimeSpan? maximumHoldTime)
+    : HoldHandle(hold, typeof(IDistributedLockHandle), maximumHoldTime), IDistributedLockHandle
 {
     ZnodePath? IFenced.HolderPath => Checked.HolderPath;
 
@@ -12,14 +13,17 @@ internal class LockHandle(Hold hold) : HoldHandle(hold, typeof(IDistributedLockH
     public long FencingToken => Checked.FencingToken;
 }
 
-internal sealed class WriteLockHandle(Hold hold, LockDowngrade downgrade) : LockHandle(hold), IDistributedWriteLockHandle
+internal sealed class WriteLockHandle(Hold hold, LockDowngrade downgrade, TimeSpan? maximumHoldTime)
+    : LockHandle(hold, maximumHoldTime), IDistributedWriteLockHandle
 {
+    private readonly TimeSpan? _maximumHoldTime = maximumHoldTime;
+
     public async ValueTask<IDistributedLockHandle> DowngradeToReadLockAsync(CancellationToken cancellationToken = default)
     {
         Hold write = Checked;
         await CallerContext.Leave();
         Hold read = await downgrade.RunAsync(write, cancellationToken);
         await DisposeAsync();
-        return new LockHandle(read);
+        return new LockHandle(read, _maximumHoldTime);
     }
 }

@@ -5,7 +5,8 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The exception that is thrown when a lock was lost while the work that it protects was running. The work may have been done in part or in
-/// full, and another holder may have run at the same time.
+/// full, and another holder may have run at the same time. It is also thrown for work that exceeded
+/// <see cref="LockOptions.MaximumHoldTime"/>.
 /// </summary>
 /// <param name="message">The message that describes the error.</param>
 /// <param name="path">The path of the holder's znode, if any.</param>

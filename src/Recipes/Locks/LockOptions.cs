@@ -5,6 +5,9 @@ namespace Coordination.Recipes;
 /// <summary>Provides options for the locks of a client.</summary>
 public sealed class LockOptions
 {
+    // Timers support at most 2^32 milliseconds, which is just over 49 days.
+    private static readonly TimeSpan LongestHoldTime = TimeSpan.FromDays(49);
+
     /// <summary>Gets or sets the parent path of locks that are created by name. The default is <c>/locks</c>.</summary>
     public string BasePath { get; set; } = "/locks";
 
@@ -23,6 +26,12 @@ public sealed class LockOptions
     /// ignore this setting.
     /// </summary>
     public ContenderNaming Naming { get; set; }
+
+    /// <summary>
+    /// Gets or sets the time after which a holder's <c>HandleLostToken</c> is canceled. The lock stays held until its handle is disposed.
+    /// The maximum is 49 days. The default is <see langword="null"/>, which means no limit. Jobs, job leases and partitions ignore it.
+    /// </summary>
+    public TimeSpan? MaximumHoldTime { get; set; }
 
     /// <summary>
     /// Whether the lock is part of another recipe. Such locks have few parents, so the client leaves their deletion to the server.
@@ -58,4 +67,19 @@ public sealed class LockOptions
     }
 
     internal ContenderIdentity ToIdentity(RecipeContext context) => new(Identity ?? context.LockIdentity);
+
+    internal static string? HoldTimeViolation(TimeSpan? time) => time <= TimeSpan.Zero || time > LongestHoldTime
+        ? $"{nameof(MaximumHoldTime)} must be positive and at most {LongestHoldTime.Days} days, for example \"00:05:00\", or null for no limit."
+        : null;
+
+    internal static TimeSpan? CheckHoldTime(TimeSpan? maximumHoldTime) => HoldTimeViolation(maximumHoldTime) is { } violation
+        ? throw new ArgumentOutOfRangeException(nameof(maximumHoldTime), maximumHoldTime, violation)
+        : maximumHoldTime;
+
+    internal LockOptions WithMaximumHoldTime(TimeSpan? maximumHoldTime)
+    {
+        var copy = (LockOptions)MemberwiseClone();
+        copy.MaximumHoldTime = CheckHoldTime(maximumHoldTime);
+        return copy;
+    }
 }

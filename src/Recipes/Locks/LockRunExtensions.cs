@@ -16,7 +16,7 @@ public static class LockRunExtensions
     /// </param>
     /// <param name="cancellationToken">A token to cancel the wait and the work.</param>
     /// <returns>A task that completes when the work has ended and the lock is released.</returns>
-    /// <exception cref="LockLostException">The lock was lost before the work ended, even if the work completed.</exception>
+    /// <exception cref="LockLostException">The lock was lost or its maximum hold time elapsed, even if the work completed.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time. The work did not run.</exception>
     public static Task RunAsync(
         this IDistributedLockProvider locks, string name, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
@@ -39,8 +39,8 @@ public static class LockRunExtensions
     /// </param>
     /// <param name="cancellationToken">A token to cancel the wait and the work.</param>
     /// <returns>A task that completes when the work has ended and the lock is released.</returns>
-    /// <exception cref="LockLostException">The lock was lost before the work ended, even if the work completed.</exception>
-    /// <exception cref="TimeoutException">Another caller still held the lock after the timeout. The work did not run.</exception>
+    /// <exception cref="LockLostException">The lock was lost or its maximum hold time elapsed, even if the work completed.</exception>
+    /// <exception cref="LockTimeoutException">Another caller still held the lock after the timeout. The work did not run.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded in time. The work did not run.</exception>
     public static Task RunAsync(
         this IDistributedLockProvider locks,
@@ -94,11 +94,14 @@ public static class LockRunExtensions
         Exception? failure = null;
         ZnodePath? path;
         bool isLost;
+        bool isOnlyOverdue;
         await using (handle)
         {
             // On a mocked handle, CreateLinkedTokenSource returns null, because mocking libraries override default interface methods.
             using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken)
                 ?? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handle.HandleLostToken);
+            using var scope = LockScope.Enter(nameof(RunAsync));
+            scope.Add(handle);
             try
             {
                 linked.Token.ThrowIfCancellationRequested();
@@ -111,7 +114,17 @@ public static class LockRunExtensions
 
             // Check for a loss before the release, because a loss during the release no longer affects the work.
             isLost = handle.HandleLostToken.IsCancellationRequested || handle is HoldHandle { IsLost: true };
+            isOnlyOverdue = handle is HoldHandle { IsLost: false, Hold.Loss.IsOverdue: true };
             path = handle.HolderPath;
+        }
+
+        if (isOnlyOverdue && handle is HoldHandle { WasFoundDeleted: false, Hold: var hold })
+        {
+            throw new LockLostException(
+                $"The work under the lock {hold.Queue.Path} was canceled, because it exceeded its maximum hold time. "
+                + "No other holder ran at the same time. Check what the work did before you repeat it.",
+                path,
+                failure);
         }
 
         if (isLost || handle is HoldHandle { WasFoundDeleted: true })

@@ -13,7 +13,7 @@ internal static class LockTimeout
     public static TimeSpan Left(TimeSpan timeout, TimeSpan elapsed) =>
         timeout == Timeout.InfiniteTimeSpan ? timeout : timeout > elapsed ? timeout - elapsed : TimeSpan.Zero;
 
-    /// <summary>Runs an acquisition, and throws a <see cref="TimeoutException"/> if it returns null. A null timeout is infinite.</summary>
+    /// <summary>Runs an acquisition, and throws a <see cref="LockTimeoutException"/> if it returns null. A null timeout is infinite.</summary>
     public static async ValueTask<THandle> OrThrowAsync<THandle>(Func<TimeSpan, Task<THandle?>> attempt, string what, TimeSpan? timeout)
         where THandle : class
     {
@@ -29,9 +29,10 @@ internal static class LockTimeout
         return wait;
     }
 
-    public static TimeoutException Passed(string what, TimeSpan timeout) => new(
+    public static LockTimeoutException Passed(string what, TimeSpan timeout, string? name = null) => new(
         $"{TimeoutText.After(timeout)} waiting for {what}. Another caller holds it. "
-        + "Increase the timeout, or call InspectAsync to list the holders.");
+        + "Increase the timeout, or call InspectAsync to list the holders.",
+        name);
 
     /// <summary>Formats a lock for an error message: its path, preceded by its name if the two differ.</summary>
     public static string Describe(string name, ZnodePath path) => name == path.Value ? name : $"'{name}' at {path}";

@@ -53,6 +53,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public Contender Contender { get; }
 
+    public RecipeContext Context => _context;
+
+    public ContenderQueue Queue => _queue;
+
     /// <summary>The holder's znode path, or null if names can be reused, in which case the path does not prove ownership.</summary>
     public ZnodePath? HolderPath => _queue.HasUnprefixedNames ? (ZnodePath?)null : Contender.Path;
 

@@ -19,6 +19,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>Called whenever the contender has entered the queue.</summary>
     public Action? Entered { get; init; }
 
+    /// <summary>Replaces a longer <c>OperationTimeout</c> as the time that an attempt with a timeout waits for a server.</summary>
+    public TimeSpan? OutageTimeout { get; init; }
+
     /// <summary>Runs the attempt and records its metrics and trace span.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
@@ -31,6 +34,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             context,
             Queue.Path,
             timeout,
+            OutageTimeout,
             (limit, token) => RunAsync(acquisition, limit, position, hasQueued: false, token),
             cancellationToken));
     }
@@ -44,6 +48,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
     {
+        LockScope.WarnIfHeld(context, Queue);
+
         // A reservation, unlike HoldSession, sends no heartbeats that a quorum must confirm. A waiter owns nothing yet, so it needs none.
         using ISessionReservation reservation = context.Client.ReserveSession();
         int failures = 0;

@@ -55,6 +55,7 @@ internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfig
         ElectedServiceOptions o =>
             [(nameof(o.RestartDelay), o.RestartDelay), (nameof(o.GracePeriod), o.GracePeriod), (nameof(o.MaximumTerm), o.MaximumTerm)],
         ServiceRegistrationOptions o => [(nameof(o.DrainDelay), o.DrainDelay), (nameof(o.ReadinessInterval), o.ReadinessInterval)],
+        LockOptions o => [(nameof(o.MaximumHoldTime), o.MaximumHoldTime)],
         ServicePickerOptions o => [(nameof(o.DownTime), o.DownTime)],
         ScheduledJobOptions o =>
         [

@@ -21,6 +21,7 @@ internal sealed class WaitLimit : IDisposable
     private readonly Lock _gate = new();
     private readonly RecipeContext? _context;
     private readonly TimeSpan _timeout;
+    private readonly TimeSpan? _outageTimeout;
     private readonly long _began;
     private readonly CancellationTokenSource? _elapsed;
     private readonly CancellationTokenSource? _requests;
@@ -33,10 +34,11 @@ internal sealed class WaitLimit : IDisposable
     {
     }
 
-    private WaitLimit(RecipeContext context, TimeSpan timeout, CancellationToken cancellationToken)
+    private WaitLimit(RecipeContext context, TimeSpan timeout, TimeSpan? outageTimeout, CancellationToken cancellationToken)
     {
         _context = context;
         _timeout = timeout;
+        _outageTimeout = outageTimeout;
         _began = context.Time.GetTimestamp();
         _elapsed = new();
         _requests = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -51,23 +53,34 @@ internal sealed class WaitLimit : IDisposable
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
 
     // Fall back to the default, because a mocked client returns zero.
-    private TimeSpan OperationTimeout =>
+    private TimeSpan ClientTimeout =>
         _context!.Client.OperationTimeout is { Ticks: > 0 } timeout ? timeout : new CoordinationOptions().OperationTimeout;
+
+    private TimeSpan OperationTimeout => _outageTimeout is { } limit && limit < ClientTimeout ? limit : ClientTimeout;
 
     /// <summary>
     /// Runs a call that may have to wait for other clients. <c>work</c> must use the token that it receives for its requests, and the
     /// <see cref="WaitLimit"/> for its waits. The timeout is zero, positive or infinite, and the path is used only in messages.
     /// </summary>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
-    public static async Task<T> RunAsync<T>(
+    public static Task<T> RunAsync<T>(
         RecipeContext context,
         ZnodePath path,
         TimeSpan timeout,
         Func<WaitLimit, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken) => RunAsync(context, path, timeout, outageTimeout: null, work, cancellationToken);
+
+    /// <summary>Runs a call for which <c>outageTimeout</c> replaces a longer <c>OperationTimeout</c>.</summary>
+    public static async Task<T> RunAsync<T>(
+        RecipeContext context,
+        ZnodePath path,
+        TimeSpan timeout,
+        TimeSpan? outageTimeout,
+        Func<WaitLimit, CancellationToken, Task<T>> work,
         CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using WaitLimit? own = timeout == Timeout.InfiniteTimeSpan ? null : new(context, timeout, cancellationToken);
+        using WaitLimit? own = timeout == Timeout.InfiniteTimeSpan ? null : new(context, timeout, outageTimeout, cancellationToken);
         CancellationToken requests = own?._requests!.Token ?? cancellationToken;
         try
         {

@@ -12,6 +12,7 @@ using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Integrations.Tests;
 
@@ -51,6 +52,8 @@ public sealed class LockedApplication : IAsyncLifetime
         builder.AddCoordination(Link.ConnectionString + "/shop").UseTestClock(Clock);
         builder.Services.AddSingleton<TimeProvider>(Clock).AddSingleton<HandlerGate>().AddAuthorization().AddAuthentication().AddBearerToken();
         builder.Services.AddRouting().AddControllers().AddApplicationPart(typeof(OrdersController).Assembly);
+        builder.Services.AddEndpointsApiExplorer();
+        builder.Logging.AddFakeLogging();
         _app = builder.Build();
         Map(_app.MapGroup("/api"));
         _app.MapControllers();
@@ -77,6 +80,10 @@ public sealed class LockedApplication : IAsyncLifetime
         orders.MapGet("/stream", static (int id, HandlerGate gate, IDistributedLockHandle handle, CancellationToken ct) => gate.StreamAsync(handle, ct));
         orders.MapGet("/move/{to}", static (int id, int to, IDistributedLockHandle handle) => handle.HolderPath?.Value)
             .RequireLock("orders/{to}", TimeSpan.Zero);
+        orders.MapGet("/limited", static (int id, HandlerGate gate, IDistributedLockHandle handle) => gate.PassAsync(handle, default))
+            .RequireLock("orders/{id}", timeout: null, TimeSpan.FromSeconds(1));
+        orders.MapGet("/nested", static (int id, IDistributedLockProvider locks) =>
+            locks.RunAsync($"orders/{id}", TimeSpan.Zero, static _ => Task.FromResult(Results.Ok())));
         api.MapGet("/names", static (string? name) => name).RequireLock("names/{name}", TimeSpan.Zero);
         api.MapGet("/patient", static () => "done").RequireLock("patient");
         api.MapGet("/bundle/{id}", static ([AsParameters] Bundle bundle) => bundle.Gate.PassAsync(bundle.Handle, bundle.Token))
@@ -136,4 +143,8 @@ public sealed class OrdersController(HandlerGate gate, IDistributedLockHandle ha
     [HttpGet("move/{to}")]
     [RequireLock("orders/{to}", TimeoutMilliseconds = 0)]
     public string? Move(int id, int to) => handle.HolderPath?.Value;
+
+    [HttpGet("limited")]
+    [RequireLock("orders/{id}", MaximumHoldTimeMilliseconds = 1000)]
+    public Task<string> LimitedAsync(int id) => gate.PassAsync(handle, default);
 }

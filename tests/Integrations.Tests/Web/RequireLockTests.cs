@@ -3,6 +3,7 @@ using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Testing;
+using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Integrations.Tests;
@@ -26,6 +27,9 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [InlineData("orders/7", "/api/orders/6/move/07")]
     [InlineData("orders/7", "/mvc/orders/07/move/8")]
     [InlineData("names/..", "/api/names?name=..")]
+    [InlineData("names/a%2Fb", "/api/names?name=a/b")]
+    [InlineData("names/..%2Forders", "/api/names?name=..%2Forders")]
+    [InlineData("names/5%", "/api/names?name=5%25")]
     [InlineData("typed/0f8fad5b-d9cb-469f-a165-70867728950e-1.5-Monday", "/api/typed/0F8FAD5BD9CB469FA16570867728950E/01.500/1")]
     public async Task Equivalent_spellings_of_a_route_value_map_to_the_same_lock(string name, string url)
     {
@@ -61,7 +65,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [Fact]
     public async Task A_query_value_that_is_not_a_valid_lock_name_segment_returns_400()
     {
-        foreach (string query in (string[])["", "?name=", "?name=a/b", "?name=..%2Forders", "?name=" + new string('x', 256)])
+        foreach (string query in (string[])["", "?name=", "?name=" + new string('x', 256)])
             await AssertProblemAsync(HttpStatusCode.BadRequest, "1 to 255 characters", _app.Http.GetAsync("/api/names" + query));
     }
 
@@ -150,10 +154,61 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
         foreach (string url in (string[])["/api/orders/7/pay", "/mvc/orders/7/pay"])
         {
             Task<HttpResponseMessage> response = app.Http.GetAsync(url);
-            await app.Clock.AdvanceUntilAsync(response, TimeSpan.FromSeconds(15));
+            await app.Clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
             string body = await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "not processed", response);
             Assert.DoesNotContain("127.0.0.1", body, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task A_finished_handler_waits_five_seconds_for_its_release_during_an_outage()
+    {
+        await using var app = new LockedApplication();
+        await app.InitializeAsync();
+        HandlerGate gate = app.Services.GetRequiredService<HandlerGate>();
+        Task<string> response = app.Http.GetStringAsync("/api/orders/7/deaf");
+        await gate.Entered.Task.WaitAsync(Hang.Limit);
+        await app.Link.RefuseAsync();
+        gate.Opened.SetResult();
+
+        await app.Clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal("done", await response);
+    }
+
+    [Theory]
+    [InlineData("/api/orders/80/limited")]
+    [InlineData("/mvc/orders/80/limited")]
+    public async Task An_overdue_handler_is_canceled_and_keeps_its_lock_until_it_ends(string url)
+    {
+        Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
+        IDistributedLockHandle handle = await _gate.Entered.Task.WaitAsync(Hang.Limit);
+        _app.Clock.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.HoldsAsync(() => handle.HandleLostToken.IsCancellationRequested, static () => "the token was not canceled.");
+
+        Assert.Null(await Lock("orders/80").TryAcquireAsync());
+        _gate.Opened.SetResult();
+        await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "too long", response);
+        await AssertReleasedAsync("orders/80");
+    }
+
+    [Fact]
+    public async Task A_handler_that_requests_its_own_lock_is_named_in_a_warning()
+    {
+        using HttpResponseMessage response = await _app.Http.GetAsync("/api/orders/90/nested");
+
+        string warning = Assert.Single(_app.Services.GetFakeLogCollector().GetSnapshot(), static record => record.Id.Id == 3012).Message;
+        Assert.Matches("/locks/orders/90 .*/nested", warning);
+    }
+
+    [Fact]
+    public void The_API_description_has_the_locks_responses_and_keeps_the_success()
+    {
+        IApiDescriptionGroupCollectionProvider explorer = _app.Services.GetRequiredService<IApiDescriptionGroupCollectionProvider>();
+        ApiDescription[] endpoints = [.. explorer.ApiDescriptionGroups.Items.SelectMany(static group => group.Items)];
+
+        foreach (string path in (string[])["api/orders/{id}/pay", "api/orders/{id}/nested", "mvc/orders/{id}/pay"])
+            Assert.Equal([200, 409, 503], endpoints.Single(e => e.RelativePath == path).SupportedResponseTypes.Select(static r => r.StatusCode));
     }
 
     private static async Task<string> AssertProblemAsync(HttpStatusCode status, string text, Task<HttpResponseMessage> request)
@@ -162,6 +217,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
         string body = await response.Content.ReadAsStringAsync();
         Assert.Equal((status, "application/problem+json"), (response.StatusCode, response.Content.Headers.ContentType?.MediaType));
         Assert.Contains(text, body, StringComparison.Ordinal);
+        Assert.Equal(status != HttpStatusCode.BadRequest, response.Headers.RetryAfter is not null);
         return body;
     }
 

@@ -50,7 +50,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
-        await Assert.ThrowsAsync<TimeoutException>(async () => await _two.CreateLock(Path).AcquireAsync(TimeSpan.FromMilliseconds(50)));
+        await Assert.ThrowsAsync<LockTimeoutException>(async () => await _two.CreateLock(Path).AcquireAsync(TimeSpan.FromMilliseconds(50)));
 
         await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }

@@ -42,7 +42,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     {
         await using IDistributedLockHandle held = await Other.AcquireAsync();
 
-        await Assert.ThrowsAsync<TimeoutException>(
+        await Assert.ThrowsAsync<LockTimeoutException>(
             () => Locks.RunAsync("job", TimeSpan.Zero, static _ => Task.FromException(new InvalidOperationException())));
     }
 

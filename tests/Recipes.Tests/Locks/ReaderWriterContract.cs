@@ -21,7 +21,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
         await using IDistributedWriteLockHandle? writer = await _two.CreateReaderWriterLock(Path).TryAcquireWriteLockAsync();
         Assert.Matches("^_c_[0-9a-f-]{36}-__WRIT__[0-9]{10}$", writer!.HolderPath!.Value.Name);
         Assert.Null(await _one.CreateReaderWriterLock(Path).TryAcquireReadLockAsync());
-        await Assert.ThrowsAsync<TimeoutException>(
+        await Assert.ThrowsAsync<LockTimeoutException>(
             async () => await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync(TimeSpan.FromMilliseconds(30)));
         await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }

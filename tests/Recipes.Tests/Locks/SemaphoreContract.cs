@@ -124,7 +124,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gathering);
         await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 1);
         await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 0);
-        await Assert.ThrowsAsync<TimeoutException>(
+        await Assert.ThrowsAsync<LockTimeoutException>(
             async () => await _two.CreateSemaphore(Path, 3).AcquireAsync(3, TimeSpan.FromMilliseconds(50)));
         await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 1);
     }

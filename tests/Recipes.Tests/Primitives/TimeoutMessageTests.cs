@@ -10,12 +10,12 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
     {
         await _one.CreateBarrier("/gate").CloseAsync();
 
-        await AssertTimeoutAsync(
+        await AssertTimeoutAsync<TimeoutException>(
             "0 s waiting for the barrier /gate to open.", () => _two.CreateBarrier("/gate").WaitAsync(TimeSpan.Zero).AsTask());
     }
 
     [Fact]
-    public Task Enter_timeout_names_the_barrier_and_the_participant_count() => AssertTimeoutAsync(
+    public Task Enter_timeout_names_the_barrier_and_the_participant_count() => AssertTimeoutAsync<TimeoutException>(
         "0.02 s waiting for 3 participants to enter the double barrier /round.",
         () => _one.CreateDoubleBarrier("/round", 3).EnterAsync(Short).AsTask());
 
@@ -25,7 +25,7 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
         IBarrierStay[] stays = await Task.WhenAll(
             _one.CreateDoubleBarrier("/round", 2).EnterAsync().AsTask(), _two.CreateDoubleBarrier("/round", 2).EnterAsync().AsTask());
 
-        await AssertTimeoutAsync(
+        await AssertTimeoutAsync<TimeoutException>(
             "0.02 s waiting for the other participants to leave the double barrier /round.", () => stays[0].LeaveAsync(Short).AsTask());
     }
 
@@ -35,10 +35,11 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
         DistributedLockProvider locks = new DistributedLockProvider(RecipeContext.Of(_two), new());
         await using IDistributedLockHandle held = await _one.CreateLock("/locks/a").AcquireAsync();
 
-        await AssertTimeoutAsync(
+        await AssertTimeoutAsync<LockTimeoutException>(
             "0 s waiting for the lock /locks/a.", () => _two.CreateLock("/locks/a").AcquireAsync(TimeSpan.Zero).AsTask());
-        await AssertTimeoutAsync("0.02 s waiting for the lock 'a' at /locks/a.", () => locks.CreateLock("a").AcquireAsync(Short).AsTask());
-        await AssertTimeoutAsync(
+        await AssertTimeoutAsync<LockTimeoutException>(
+            "0.02 s waiting for the lock 'a' at /locks/a.", () => locks.CreateLock("a").AcquireAsync(Short).AsTask());
+        await AssertTimeoutAsync<LockTimeoutException>(
             "0.02 s waiting for the composite lock of 'a' at /locks/a, 'b' at /locks/b.",
             () => locks.CreateCompositeLock("a", "b").AcquireAsync(Short).AsTask());
     }
@@ -49,8 +50,8 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
         await using IDistributedLockHandle held = await _one.CreateReaderWriterLock("/rw").AcquireWriteLockAsync();
         IDistributedReaderWriterLock other = _two.CreateReaderWriterLock("/rw");
 
-        await AssertTimeoutAsync("0.02 s waiting for the read lock /rw.", () => other.AcquireReadLockAsync(Short).AsTask());
-        await AssertTimeoutAsync("0.02 s waiting for the write lock /rw.", () => other.AcquireWriteLockAsync(Short).AsTask());
+        await AssertTimeoutAsync<LockTimeoutException>("0.02 s waiting for the read lock /rw.", () => other.AcquireReadLockAsync(Short).AsTask());
+        await AssertTimeoutAsync<LockTimeoutException>("0.02 s waiting for the write lock /rw.", () => other.AcquireWriteLockAsync(Short).AsTask());
     }
 
     [Fact]
@@ -59,11 +60,14 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
         await using IDistributedSemaphoreLeases held = await _one.CreateSemaphore("/pool", 2).AcquireAsync(2);
         IDistributedSemaphore other = _two.CreateSemaphore("/pool", 2);
 
-        await AssertTimeoutAsync("0.02 s waiting for a lease of the semaphore /pool.", () => other.AcquireAsync(Short).AsTask());
-        await AssertTimeoutAsync("0.02 s waiting for 2 leases of the semaphore /pool.", () => other.AcquireAsync(2, Short).AsTask());
+        await AssertTimeoutAsync<LockTimeoutException>(
+            "0.02 s waiting for a lease of the semaphore /pool.", () => other.AcquireAsync(Short).AsTask());
+        await AssertTimeoutAsync<LockTimeoutException>(
+            "0.02 s waiting for 2 leases of the semaphore /pool.", () => other.AcquireAsync(2, Short).AsTask());
     }
 
-    private static async Task AssertTimeoutAsync(string expected, Func<Task> wait) =>
+    private static async Task AssertTimeoutAsync<T>(string expected, Func<Task> wait)
+        where T : TimeoutException =>
         Assert.StartsWith(
-            $"Timed out after {expected}", (await Assert.ThrowsAsync<TimeoutException>(wait)).Message, StringComparison.Ordinal);
+            $"Timed out after {expected}", (await Assert.ThrowsAsync<T>(wait)).Message, StringComparison.Ordinal);
 }

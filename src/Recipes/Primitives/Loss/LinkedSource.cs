@@ -8,9 +8,11 @@ internal sealed class LinkedSource : CancellationTokenSource
     private readonly IDisposable[] _links;
     private readonly CancellationTokenRegistration _withCaller;
 
-    public LinkedSource(IEnumerable<LossSignal> losses, CancellationToken cancellationToken)
+    public LinkedSource(ReadOnlySpan<LossSignal> losses, CancellationToken cancellationToken)
     {
-        _links = [.. losses.Select(loss => loss.Link(this))];
+        _links = new IDisposable[losses.Length];
+        for (int i = 0; i < losses.Length; i++)
+            _links[i] = losses[i].Link(this);
         _withCaller = cancellationToken.UnsafeRegister(static source => ((LinkedSource)source!).Cancel(), this);
     }
 

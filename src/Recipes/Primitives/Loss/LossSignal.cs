@@ -27,6 +27,9 @@ internal sealed class LossSignal
     /// <summary>Canceled by <see cref="Cancel"/>, or when the session is lost unless <see cref="Detach"/> was called first.</summary>
     public CancellationToken Token => _source.Token;
 
+    /// <summary>Whether <see cref="HoldTimeLimit"/> canceled the token, which does not end ownership.</summary>
+    public bool IsOverdue { get; set; }
+
     /// <summary>
     /// Arranges for a source to be canceled when <see cref="Token"/> is. Dispose the result before you dispose the source.
     /// </summary>

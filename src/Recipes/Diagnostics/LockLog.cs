@@ -1,0 +1,18 @@
+using Coordination.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Recipes;
+
+/// <summary>The log events about how an application uses its locks.</summary>
+internal static partial class LockLog
+{
+    [LoggerMessage(3011, LogLevel.Error,
+        "{Path} exceeded its maximum hold time of {MaximumHoldTime}, so its work was canceled. The lock stays held until the work ends. "
+        + "If it does not end, restart this process.")]
+    public static partial void HoldTimeExceeded(this ILogger logger, ZnodePath path, TimeSpan maximumHoldTime);
+
+    [LoggerMessage(3012, LogLevel.Warning,
+        "The lock {Path} was requested inside '{Holder}', which already holds it as {HolderPath}. Locks are not reentrant, so a holder that "
+        + "awaits this request waits for itself. Remove one of the two acquisitions.")]
+    public static partial void LockRequestedByHolder(this ILogger logger, ZnodePath path, string? holder, ZnodePath holderPath);
+}

@@ -1,0 +1,41 @@
+namespace Coordination.Recipes;
+
+/// <summary>
+/// The locks that <c>RunAsync</c> or <c>RequireLock</c> holds around the current code. Requesting one of them again is only a warning,
+/// because the scope also flows into tasks that the holder does not await.
+/// </summary>
+internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
+{
+    private static readonly AsyncLocal<LockScope?> Current = new();
+
+    private readonly object? _holder = holder;
+    private LockScope? _outer = outer;
+    private Hold? _hold;
+
+    /// <summary>Begins a scope for the rest of the calling async method. The holder's text names it in the warning.</summary>
+    public static LockScope Enter(object? holder) => Current.Value = new(holder, Current.Value);
+
+    public static void WarnIfHeld(RecipeContext context, ContenderQueue queue)
+    {
+        for (LockScope? scope = Current.Value; scope is not null; scope = scope._outer)
+        {
+            if (scope._hold is { IsHeld: true } hold && Blocks(hold, queue))
+                context.Logger.LockRequestedByHolder(queue.Path, scope._holder?.ToString(), hold.Contender.Path);
+        }
+    }
+
+    public void Add(IDistributedLockHandle handle)
+    {
+        if (_hold is not null)
+            _outer = new(_holder, _outer) { _hold = _hold };
+        _hold = (handle as HoldHandle)?.Hold;
+    }
+
+    /// <summary>Drops the references, which tasks that outlive the scope would otherwise keep alive.</summary>
+    public void Dispose() => (_hold, _outer) = (null, null);
+
+    private static bool Blocks(Hold hold, ContenderQueue queue) =>
+        hold.Queue.Path == queue.Path
+        && queue.IsOwned(hold.Contender)
+        && queue.Kind.BlockedBy.Contains(hold.Queue.Kind.BaseName, StringComparer.Ordinal);
+}

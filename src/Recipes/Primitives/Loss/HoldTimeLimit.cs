@@ -1,0 +1,31 @@
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>Cancels the work of a holder that exceeds its maximum hold time. It never releases the lock, because the work may still run.</summary>
+internal static class HoldTimeLimit
+{
+    /// <summary>Starts the limit, if any. Call it when the application gets the hold, so that the wait for further locks does not count.</summary>
+    public static Hold Start(Hold hold, TimeSpan? maximumHoldTime)
+    {
+        if (maximumHoldTime is { } limit)
+            _ = EnforceAsync(hold, limit);
+        return hold;
+    }
+
+    private static async Task EnforceAsync(Hold hold, TimeSpan limit)
+    {
+        Task ended = hold.Ended;
+        await ended.WaitAsync(limit, hold.Context.Time, CancellationToken.None).ConfigureAwait(RetryRules.NoThrow);
+        if (!hold.IsHeld)
+            return;
+
+        // The description omits the lock's name, which can contain a user's data.
+        using var problem = new HealthProblem(hold.Context.Client);
+        problem.Report("A lock is still held after its maximum hold time. Log event 3011 names it.");
+        hold.Loss.IsOverdue = true;
+        hold.Loss.Cancel();
+        hold.Context.Logger.HoldTimeExceeded(hold.Contender.Path, limit);
+        await ended;
+    }
+}
