@@ -45,6 +45,7 @@ internal static class StandaloneProgram
         await using CancellationTokenRegistration cancel = stop.Register(() => signal.TrySetResult());
 
         ServerConfiguration configuration = ServerConfiguration.Read(request.File, request.Definitions, request.Variables);
+        loggers.Level = configuration.Options.LogLevel;
         ServerLog log = new(loggers.CreateLogger("Coordination.Server"), new MonotonicClock(TimeProvider.System));
         foreach (string warning in configuration.Warnings)
             log.Configuration(warning);

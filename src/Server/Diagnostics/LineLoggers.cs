@@ -45,9 +45,11 @@ internal sealed class LineLoggers : ILoggerFactory
 
     public bool AsJson { get; init; }
 
+    /// <summary>The minimum level of the loggers that are created from now on.</summary>
+    public LogLevel Level { get; set; } = LogLevel.Information;
+
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) => new LineLogger(
-        this, categoryName, categoryName.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal) ? LogLevel.Warning : LogLevel.Information);
+    public ILogger CreateLogger(string categoryName) => new LineLogger(this, categoryName, LevelOf(categoryName));
 
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException(
@@ -74,6 +76,14 @@ internal sealed class LineLoggers : ILoggerFactory
         }
 
         _thread.Join(FlushTimeout);
+    }
+
+    private LogLevel LevelOf(string category)
+    {
+        // A quieter log must not turn off the audit log.
+        if (string.Equals(category, AuditLog.Category, StringComparison.Ordinal))
+            return LogLevel.Information;
+        return Level < LogLevel.Warning && category.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal) ? LogLevel.Warning : Level;
     }
 
     private void Add(LogLevel level, string category, EventId id, string message, Exception? exception)

@@ -104,6 +104,17 @@ public sealed class LineLoggersTests
         Assert.Contains($"{AuditLog.Category}[0] Dropped {Small + Large - kept} audit entries", lines[^1], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(LogLevel.Debug)]
+    [InlineData(LogLevel.Error)]
+    public void The_level_applies_to_the_server_but_not_to_the_audit_log(LogLevel level)
+    {
+        using var loggers = new LineLoggers(Stream.Null, TimeProvider.System) { Level = level };
+
+        Assert.Equal(level, Enum.GetValues<LogLevel>().First(loggers.CreateLogger("Coordination.Server").IsEnabled));
+        Assert.True(loggers.CreateLogger("Coordination.Server.Audit").IsEnabled(LogLevel.Information));
+    }
+
     private static string[] Written(Action<LineLoggers> log)
     {
         using var output = new MemoryStream();

@@ -1,5 +1,6 @@
 using System.Net;
 using Coordination.Server.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server;
 
@@ -10,6 +11,9 @@ namespace Coordination.Server;
 /// </summary>
 public sealed partial class CoordinationServerOptions
 {
+    /// <summary>The level of the server executable's log. A hosted server uses its application's logging instead.</summary>
+    internal LogLevel LogLevel { get; set; } = LogLevel.Information;
+
     /// <summary>The address to listen on (<c>clientPortAddress</c>).</summary>
     /// <value>An address of this machine, or a wildcard. Default: 127.0.0.1.</value>
     public IPAddress ListenAddress { get; set; } = IPAddress.Loopback;

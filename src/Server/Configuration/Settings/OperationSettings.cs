@@ -6,6 +6,8 @@ internal static class OperationSettings
 {
     public static SettingGroup Monitoring { get; } = new("Monitoring",
     [
+        Setting.Choice("coordination.logLevel", o => o.LogLevel, (o, v) => o.LogLevel = v,
+            "The lowest level that the server executable logs. It does not affect the audit log or a hosted server."),
         new()
         {
             Key = "4lw.commands.whitelist",
