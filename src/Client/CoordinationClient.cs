@@ -43,6 +43,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _loop = new(_options, time, services, _log, _metrics);
         _lifetime = new(this, _options, _loop, access, _metrics, _log) { Endpoint = endpoint };
         _metrics.Show(_loop);
+        CoordinationDiagnostics.SetLogger(this, _log);
         _loop.Renewal?.Problem = new(this);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
         _probe = new(this, () => endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);

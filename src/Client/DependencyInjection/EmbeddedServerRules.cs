@@ -25,7 +25,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
 
         options.WasRedirected = HasAddress(options);
         if (options.WasRedirected)
-            Logger.ConnectionStringIgnored();
+            LogRedirection();
         options.ConnectionString = "";
         if (_server is { Authenticates: false })
             RemoveSecurity(options, _server.IsTemporary);
@@ -63,6 +63,15 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
         options.DefaultAccess = DefaultAccess.Everyone;
         if (mayHaveHadIdentity)
             options.Credentials.Add(CoordinationCredential.Digest("embedded", "embedded"));
+    }
+
+    private void LogRedirection()
+    {
+        Logger.ConnectionStringIgnored();
+        if (_server is not { IsPerHost: true } || services.GetService<IHostEnvironment>() is not { } host)
+            return;
+        if (host.IsProduction() || host.IsStaging())
+            Logger.EnsembleReplaced(host.EnvironmentName);
     }
 
     private bool Replaces(string connectionString)

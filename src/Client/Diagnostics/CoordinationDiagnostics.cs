@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Client;
 
@@ -14,6 +17,9 @@ public static class CoordinationDiagnostics
     public const string MeterName = "Coordination";
 
     private static readonly AsyncLocal<bool> RootSpansSuppressed = new();
+
+    // The key is the session stream, which identifies a client even behind an application's decorator.
+    private static readonly ConditionalWeakTable<object, ILogger> Loggers = [];
 
     /// <summary>
     /// Gets a value indicating whether a span may be started now. It is <see langword="false"/> inside <see cref="SuppressRootSpans"/> unless
@@ -35,6 +41,17 @@ public static class CoordinationDiagnostics
         RootSpansSuppressed.Value = true;
         return scope;
     }
+
+    /// <summary>Returns a client's logger, for a recipe that is built on that client.</summary>
+    /// <param name="client">The client, or a decorator of it.</param>
+    /// <returns>A logger that writes in the background. It discards its entries if the client has no logger.</returns>
+    public static ILogger GetLogger(ICoordinationClient client)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return client.SessionChanges is { } key && Loggers.TryGetValue(key, out ILogger? logger) ? logger : NullLogger.Instance;
+    }
+
+    internal static void SetLogger(ICoordinationClient client, ILogger logger) => Loggers.Add(client.SessionChanges, logger);
 
     private sealed class Scope(bool wasSuppressed) : IDisposable
     {

@@ -80,4 +80,11 @@ internal static partial class Log
         LogLevel.Warning,
         "The client does not use the embedded server, because it has its own connection string. To use it, set ConnectionString to \"\"")]
     public static partial void EmbeddedServerUnused(this ILogger logger);
+
+    [LoggerMessage(
+        50,
+        LogLevel.Warning,
+        "The embedded server replaces the configured connection string in the {Environment} environment, so each instance has its own locks, "
+        + "leaders and data. Call AddEmbeddedCoordinationServer only in development and tests")]
+    public static partial void EnsembleReplaced(this ILogger logger, string environment);
 }

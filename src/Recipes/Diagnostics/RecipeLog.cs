@@ -49,6 +49,10 @@ internal static partial class RecipeLog
     [LoggerMessage(3010, LogLevel.Warning, "{Subject} failed. Retrying until it succeeds.")]
     public static partial void BackgroundWorkFailed(this ILogger logger, string subject, Exception exception);
 
+    [LoggerMessage(3013, LogLevel.Error,
+        "The contender {Path} uses another naming, so its client and this one can both hold the lock or lead at the same time. {Advice}")]
+    public static partial void IncompatibleContender(this ILogger logger, ZnodePath path, string advice);
+
     [LoggerMessage(3100, LogLevel.Information, "Became the leader of {Path} as {ParticipantId} with fencing token {FencingToken}.")]
     public static partial void TermBegan(this ILogger logger, ZnodePath path, string participantId, long fencingToken);
 

@@ -23,6 +23,12 @@ public abstract class ElectionOptions
     public ElectionLayout Layout { get; set; }
 
     /// <summary>
+    /// Gets or sets a value that indicates whether this participant refuses to lead while the path has a participant with another
+    /// <see cref="Layout"/>. By default, such a participant is only reported.
+    /// </summary>
+    public bool RejectIncompatibleContenders { get; set; }
+
+    /// <summary>
     /// Gets or sets the time after which <see cref="LeaderTerm.EndRequestedToken"/> is canceled, so that leadership rotates. The maximum is
     /// 49 days. The default is <see langword="null"/>, which means no limit.
     /// </summary>

@@ -31,7 +31,8 @@ internal sealed class LeaderLatch : ILeaderLatch
         _context = context;
         _maximumTerm = options.MaximumTerm ?? Timeout.InfiniteTimeSpan;
         ParticipantId = options.ParticipantId ?? RecipeContext.DefaultIdentity;
-        _queue = new(context, path, options.Layout == ElectionLayout.Selector ? QueueRules.Mutex() : QueueRules.Latch);
+        QueueRules rules = options.Layout == ElectionLayout.Selector ? QueueRules.Selector : QueueRules.Latch;
+        _queue = new(context, path, rules) { RejectsIncompatible = options.RejectIncompatibleContenders };
         _joining = new(
             context.Client, context.Time, $"The election at {path}", error => context.Logger.ElectionFailed(path, BackgroundLoop.RetryDelay, error));
         _request = new(context, _queue, RecipeNames.Latch, new(ParticipantId, traced: false), options.Policy) { Entered = _joining.Succeeded };
@@ -186,9 +187,15 @@ internal sealed class LeaderLatch : ILeaderLatch
     {
         try
         {
-            // Entering the queue counts as a recovery, so check first that the queue can also be read.
+            // Entering the queue counts as a recovery, so check first that the queue can also be read and will not be rejected.
             if (_joining.Failure is not null && !_disposedToken.IsCancellationRequested)
-                await _context.Client.NamesAsync(_queue.Path, cancellationToken);
+            {
+                if (_queue.RejectsIncompatible)
+                    await _queue.RejectIncompatibleAsync(cancellationToken);
+                else
+                    await _context.Client.NamesAsync(_queue.Path, cancellationToken);
+            }
+
             return await WaitForLeadershipAsync(cancellationToken);
         }
         catch (ObjectDisposedException) when (_disposedToken.IsCancellationRequested)

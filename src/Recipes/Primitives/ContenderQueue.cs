@@ -26,6 +26,9 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>The text that precedes the base name (such as <c>lock-</c>) in new znode names. Other client libraries ignore it.</summary>
     public string NamePrefix { get; init; } = "";
 
+    /// <summary>Whether a contender throws instead of becoming a holder while the path has a contender with another naming.</summary>
+    public bool RejectsIncompatible { get; init; }
+
     /// <summary>Whether znode names have no UUID, which means that the same name can occur again.</summary>
     public bool HasUnprefixedNames => rules.HasUnprefixedNames;
 
@@ -118,6 +121,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                     case WaitOutcome.Gone:
                         return WaitOutcome.Gone;
                     case WaitOutcome.First:
+                        if (RejectsIncompatible)
+                            await RejectIncompatibleAsync(cancellationToken);
                         contender.Waiter?.ReachedFront();
                         return await StillExistsAsync(contender, cancellationToken) ? WaitOutcome.First : WaitOutcome.Gone;
                 }
@@ -168,8 +173,13 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public async ValueTask<bool> StillExistsAsync(Contender contender, CancellationToken cancellationToken) =>
         !HasUnprefixedNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
 
+    /// <inheritdoc cref="IncompatibleContenders.RejectAsync"/>
+    public Task RejectIncompatibleAsync(CancellationToken cancellationToken) =>
+        context.ForeignChildren.Incompatible.RejectAsync(Path, rules, cancellationToken);
+
     private async Task<bool> DeleteAsync(Contender contender)
     {
+        ExitFlush.Begin();
         try
         {
             if (HasUnprefixedNames)
@@ -184,6 +194,10 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         catch (ObjectDisposedException)
         {
             // The client is closed: the end of its session deletes the znode.
+        }
+        finally
+        {
+            ExitFlush.End();
         }
 
         return false;

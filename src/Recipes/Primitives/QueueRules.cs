@@ -17,15 +17,25 @@ internal sealed record ContenderKind(string BaseName, LockMode Mode, params stri
 internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places = 1, bool HasUnprefixedNames = false)
 {
     /// <summary>Curator's <c>LeaderLatch</c>.</summary>
-    public static readonly QueueRules Latch = new([new("latch-", LockMode.Exclusive, "latch-")]);
+    public static readonly QueueRules Latch = new([new("latch-", LockMode.Exclusive, "latch-")]) { Namings = KnownNaming.OfElection };
 
     // Create each set of rules once. LocalQueues uses ContenderKind in its keys, and separately created kinds do not compare equal.
-    private static readonly QueueRules[] Mutexes = [.. Enum.GetValues<ContenderNaming>().Select(NewMutex)];
-    private static readonly QueueRules[] ReaderWriters = [.. Enum.GetValues<ContenderNaming>().Select(NewReaderWriter)];
+    private static readonly QueueRules[] Mutexes =
+        [.. Enum.GetValues<ContenderNaming>().Select(static naming => NewMutex(naming) with { Namings = KnownNaming.OfMutex })];
+
+    private static readonly QueueRules[] ReaderWriters =
+        [.. Enum.GetValues<ContenderNaming>().Select(static naming => NewReaderWriter(naming) with { Namings = KnownNaming.OfReaderWriter })];
+
     private static readonly ContenderKind Lease = new("lease-", LockMode.Shared, "lease-");
 
+    /// <summary>Curator's <c>LeaderSelector</c>.</summary>
+    public static QueueRules Selector { get; } = Mutex() with { Namings = KnownNaming.OfElection };
+
+    /// <summary>The names that the same recipe has in all known libraries.</summary>
+    private KnownNaming[] Namings { get; init; } = [];
+
     /// <summary>
-    /// Returns the rules of Curator's <c>InterProcessMutex</c>, <c>LeaderSelector</c> and semaphore entry lock, or their equivalent in
+    /// Returns the rules of Curator's <c>InterProcessMutex</c> and semaphore entry lock, or their equivalent in
     /// another naming. New contenders use the first entry of <c>Kinds</c>.
     /// </summary>
     public static QueueRules Mutex(ContenderNaming naming = ContenderNaming.Curator) => Mutexes[IndexOf(naming)];
@@ -42,6 +52,18 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
     /// <summary>Whether a waiter of this kind stays blocked when the writer ahead of it downgrades to a reader.</summary>
     public bool DowngradeBlocks(ContenderKind kind) =>
         !HasUnprefixedNames && Kinds.Any(other => other.Mode == LockMode.Shared && kind.BlockedBy.Contains(other.BaseName, StringComparer.Ordinal));
+
+    /// <summary>Returns what to do about a foreign child that is named like a contender of the same recipe, or null for any other.</summary>
+    public string? AdviceFor(string foreignChild)
+    {
+        foreach (KnownNaming naming in Namings)
+        {
+            if (naming.Matches(foreignChild))
+                return naming.Advice;
+        }
+
+        return null;
+    }
 
     private static int IndexOf(ContenderNaming naming) => (int)((uint)naming < Mutexes.Length ? naming : ContenderNaming.Curator);
 

@@ -1,9 +1,9 @@
 using System.Reactive.Linq;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes;
 
@@ -17,12 +17,14 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     private static readonly string ProgramIdentity = ContenderIdentity.WithApplication(DefaultIdentity, Assembly.GetEntryAssembly()?.GetName().Name);
 
+    private static readonly ConditionalWeakTable<ICoordinationClient, RecipeContext> OfClients = [];
+
     /// <summary>The default data of a lock's contender: the default identity and the application's name.</summary>
     public string LockIdentity { get; private init; } = ProgramIdentity;
 
-    public CleanupWait Cleanups { get; } = new(Client, Time);
+    public CleanupWait Cleanups { get; private init; } = new(Client, Time);
 
-    public ForeignChildReport ForeignChildren { get; } = new(Client, Logger);
+    public ForeignChildReport ForeignChildren { get; } = new(Client, Logger, Time);
 
     public NameMapper Names { get; } = new(Logger);
 
@@ -41,10 +43,14 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     public RecipeContext ForApplication(string? name) =>
         string.IsNullOrEmpty(name) ? this : this with { LockIdentity = ContenderIdentity.WithApplication(DefaultIdentity, name) };
 
-    /// <summary>Creates a context without logging, for a recipe that is constructed without dependency injection.</summary>
+    /// <summary>Returns a context with the client's logger, for a recipe that is constructed without dependency injection.</summary>
     public static RecipeContext Of(ICoordinationClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return new(client, NullLogger.Instance, RecipeMetrics.Shared, TimeProvider.System);
+
+        // The recipes of a client share their reports, so that a warning is logged once. They have no host, so each shuts down on its own.
+        RecipeContext shared = OfClients.GetValue(
+            client, static c => new(c, CoordinationDiagnostics.GetLogger(c), RecipeMetrics.Shared, TimeProvider.System));
+        return shared with { Cleanups = new(client, shared.Time) };
     }
 }

@@ -66,7 +66,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     {
         QueueSnapshot queue = reader.Read(children.Names);
         if (queue.Foreign is { } foreign)
-            context.ForeignChildren.Check(path, foreign);
+            context.ForeignChildren.Check(path, foreign, rules);
         string? first = queue.First;
         if (contender.Waiter is { Queue: var local })
         {
