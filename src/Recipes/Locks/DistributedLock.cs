@@ -14,7 +14,8 @@ internal sealed class DistributedLock : IDistributedLock
     {
         Name = name;
         MaximumHoldTime = LockOptions.CheckHoldTime(options.MaximumHoldTime);
-        var queue = new ContenderQueue(context, path, QueueRules.Mutex(options.Naming)) { TemporaryParentsUnder = options.TemporaryParentsOf(path) };
+        QueueRules rules = QueueRules.Mutex(options.Naming);
+        ContenderQueue queue = options.ToQueue(context, path, rules, rules.Kinds[0]);
         _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(context), options.Policy) { OutageTimeout = outageTimeout };
     }
 

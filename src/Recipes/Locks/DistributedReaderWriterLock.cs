@@ -19,9 +19,8 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
         _maximumHoldTime = LockOptions.CheckHoldTime(options.MaximumHoldTime);
         QueueRules rules = QueueRules.ReaderWriter(options.Naming);
         ContenderIdentity identity = options.ToIdentity(context);
-        ZnodePath? kept = options.TemporaryParentsOf(path);
-        var readers = new ContenderQueue(context, path, rules, rules.Kinds[0]) { TemporaryParentsUnder = kept };
-        var writers = new ContenderQueue(context, path, rules, rules.Kinds[1]) { TemporaryParentsUnder = kept };
+        ContenderQueue readers = options.ToQueue(context, path, rules, rules.Kinds[0]);
+        ContenderQueue writers = options.ToQueue(context, path, rules, rules.Kinds[1]);
         _read = new(context, readers, RecipeNames.ReadLock, identity, options.Policy);
         _write = new(context, writers, RecipeNames.WriteLock, identity, options.Policy);
         _downgrade = new(context, readers, options.Policy);

@@ -34,6 +34,12 @@ public sealed class LockOptions
     public TimeSpan? MaximumHoldTime { get; set; }
 
     /// <summary>
+    /// Gets or sets a value that indicates whether an acquisition throws <see cref="InvalidOperationException"/> while the lock has a
+    /// contender that <see cref="Naming"/> does not wait for. The check costs one read. By default, such a contender is only reported.
+    /// </summary>
+    public bool RejectIncompatibleContenders { get; set; }
+
+    /// <summary>
     /// Whether the lock is part of another recipe. Such locks have few parents, so the client leaves their deletion to the server.
     /// </summary>
     private bool IsPart { get; init; }
@@ -65,6 +71,9 @@ public sealed class LockOptions
         int slash = path.Value.IndexOf('/', 1);
         return slash < 0 ? ZnodePath.Root : new ZnodePath(path.Value[..slash]);
     }
+
+    internal ContenderQueue ToQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind) =>
+        new(context, path, rules, kind) { TemporaryParentsUnder = TemporaryParentsOf(path), RejectsIncompatible = RejectIncompatibleContenders };
 
     internal ContenderIdentity ToIdentity(RecipeContext context) => new(Identity ?? context.LockIdentity);
 
