@@ -117,10 +117,11 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
     private async Task LoggedAsync(int id, string text)
     {
         FakeLogCollector log = _host.Services.GetFakeLogCollector();
-        await Eventually.HoldsAsync(() => log.GetSnapshot().Any(record => record.Id.Id == id));
+        await Eventually.HoldsAsync(() => log.GetSnapshot().Any(record => record.Id.Id == id), () => $"Event {id} was not logged.");
         Assert.Contains(text, Assert.Single(log.GetSnapshot(), record => record.Id.Id == id).Message, StringComparison.Ordinal);
     }
 
-    private Task HealthAsync(HealthStatus status) =>
-        Eventually.HoldsAsync(async () => (await _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status == status);
+    private Task HealthAsync(HealthStatus status) => Eventually.HoldsAsync(
+        async () => (await _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status == status,
+        () => $"The health check is not {status}.");
 }
