@@ -19,7 +19,7 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         _address = server.Server.ConnectionString + ServerFixture.NewChroot();
-        builder.AddCoordination(_address).UseTestClock();
+        builder.AddCoordination(_address).AddHealthCheck().UseTestClock();
         builder.Services.AddSingleton<TimeProvider>(_clock);
         builder.Logging.AddFakeLogging();
         _host = builder.Build();

@@ -87,8 +87,11 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
         foreach (string name in (string[])["orders", "orders", "mixed", "mixed"])
             await (await locks.CreateLock(name).AcquireAsync()).DisposeAsync();
 
-        await RecipeFixture.UntilAsync(() => _log.Problems().Length > 0, "the kazoo contender is logged");
-        Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Problems()), StringComparison.Ordinal);
+        await RecipeFixture.UntilAsync(() => _log.Problems().Length > 1, "the kazoo contender is logged");
+        Assert.Collection(
+            _log.Problems().Order(StringComparer.Ordinal),
+            static warning => Assert.StartsWith("/locks/mixed has 1 children", warning, StringComparison.Ordinal),
+            static error => Assert.EndsWith("Set LockOptions.Naming to Kazoo.", error.TrimEnd(), StringComparison.Ordinal));
     }
 
     [Fact]
