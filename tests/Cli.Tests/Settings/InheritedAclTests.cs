@@ -72,6 +72,31 @@ public sealed class InheritedAclTests : IAsyncDisposable
         Assert.Equal(0, await CountReadableSecretsAsync());
     }
 
+    [Fact]
+    public async Task A_grant_above_a_protected_section_does_not_reach_its_old_values()
+    {
+        await StartAsync();
+        await SucceedAsync($"acl set /orders {Ann} ip:127.0.0.1:a", $"config set Db:Password hunter2 {Config}");
+        await SucceedAsync($"config set Db:Password hunter3 {Config}", $"acl set /orders/config/Db {Ann}");
+
+        // Like 'cert issue', this grant does not check the history.
+        IReadOnlyList<Acl> acl = (await _tool.Client.GetAclAsync("/orders")).Entries;
+        await _tool.Client.SetAclAsync("/orders", [.. acl, new(Permissions.Read, "ip", "127.0.0.1")]);
+
+        Assert.Equal(0, await CountReadableSecretsAsync());
+    }
+
+    [Fact]
+    public async Task A_removed_section_that_had_a_reader_of_its_own_can_be_restored_after_other_changes()
+    {
+        await StartAsync();
+        await SucceedAsync($"acl set /orders {Ann}", $"config set Db:Password hunter2 {Config}", $"acl set /orders/config/Db {Ann} {Guest}");
+
+        await SucceedAsync($"config rm Db --yes {Config}", $"config set Vat 21 {Config}", $"config rollback 1 {Config}");
+
+        Assert.Equal("hunter2", (await _tool.Client.TryGetAsync("/orders/config/Db/Password"))!.ReadText());
+    }
+
     [Theory]
     [InlineData("/orders")]
     [InlineData("/orders/config")]

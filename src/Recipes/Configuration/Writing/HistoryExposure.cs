@@ -36,7 +36,7 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
             problem = $"Clients that may no longer read {newest.Znode} can still read its old value in {newest.Revision}.";
             int purged = await new ConfigurationHistory(client, root).TrimThroughAsync(newest.Revision, cancellationToken);
             return $"Purged {purged} {(purged == 1 ? "revision" : "revisions")} of {root}, "
-                + $"because an old value of {newest.Znode} had more readers than that znode has now.";
+                + $"because an old value of {newest.Znode} was less protected than that znode is now.";
         }
         catch (CoordinationException e)
         {
@@ -101,13 +101,24 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
         if (stored is not null && Exposes(value.Acl, stored))
             return true;
 
-        // The ancestors of a deleted znode say nothing about its readers if it had its own ACL.
-        bool isOpen = AclTree.IsOpen(value.Acl);
-        if (stored is null && !isOpen && InheritedAcl.OfRecord(value.Record, value.Acl) is null)
-            return false;
+        EffectiveAcl key = await _acls.GetEffectiveAsync(value.Znode, cancellationToken);
+        if (AclTree.IsOpen(value.Acl))
+        {
+            EffectiveAcl record = await _acls.GetEffectiveAsync(value.Revision, cancellationToken);
+            return Exposes(record.Entries, key.Entries) || GrantWouldExpose(record, key);
+        }
 
-        IReadOnlyList<Acl> readers = isOpen ? (await _acls.GetEffectiveAsync(value.Revision, cancellationToken)).Entries : value.Acl;
-        return Exposes(readers, (await _acls.GetEffectiveAsync(value.Znode, cancellationToken)).Entries);
+        // The record has a copy of an ACL. Once the znode with that ACL is deleted, its ancestors say nothing about the value's readers.
+        ZnodePath owner = InheritedAcl.OfRecord(value.Record, value.Acl)?.OwnerOf(value.Znode, root) ?? value.Znode;
+        return await _acls.GetStoredAsync(owner, cancellationToken) is not null && Exposes(value.Acl, key.Entries);
+    }
+
+    /// <summary>Whether a grant above a protected section would reach the record but not the key. Most grants do not check the history.</summary>
+    private bool GrantWouldExpose(EffectiveAcl record, EffectiveAcl key)
+    {
+        bool isInProtectedSection = key.Owner.IsAtOrBelow(root) && !AclLookup.IsPublic(key.Entries);
+        bool inheritsFromAbove = record.Owner != key.Owner && key.Owner.IsAtOrBelow(record.Owner);
+        return isInProtectedSection && inheritsFromAbove;
     }
 
     private sealed record OldValue(ZnodePath Record, ZnodePath Znode, IReadOnlyList<Acl> Acl)

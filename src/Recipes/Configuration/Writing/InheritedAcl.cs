@@ -22,5 +22,13 @@ internal sealed record InheritedAcl(int Level, IReadOnlyList<Acl> Entries)
     public bool IsExposedBy(InheritedAcl current) =>
         AclLookup.AddsReaders(current.Entries, Entries) && (current.Level != Level || AclLookup.IsPublic(current.Entries));
 
+    /// <summary>Returns the ancestor from which a znode inherited this ACL.</summary>
+    public ZnodePath OwnerOf(ZnodePath znode, ZnodePath root)
+    {
+        while (!znode.IsRoot && DepthOf(znode) - DepthOf(root) > Level)
+            znode = znode.Parent;
+        return znode;
+    }
+
     private static int DepthOf(ZnodePath path) => path.IsRoot ? 0 : path.Value.AsSpan().Count('/');
 }
