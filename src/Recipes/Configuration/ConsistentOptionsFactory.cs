@@ -51,10 +51,7 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
     public virtual TOptions Create(string name)
     {
         if (checks.Find(typeof(TOptions), name) is { } guard)
-        {
-            using var approved = new SnapshotScope(guard.Current.InUse);
-            return _inner.Create(name);
-        }
+            return guard.Create(_inner);
 
         using (var first = new SnapshotScope())
         {

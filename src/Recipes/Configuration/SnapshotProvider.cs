@@ -58,5 +58,21 @@ internal sealed class SnapshotScope : IDisposable
         return values;
     }
 
+    /// <summary>Whether these keys and sections have the same values and children as in an earlier scope.</summary>
+    public bool AgreesWith(SnapshotScope earlier, IReadOnlyCollection<string> paths)
+    {
+        foreach ((SnapshotProvider provider, ConfigurationValues now) in _pinned ?? [])
+        {
+            ConfigurationValues before = earlier._pinned?.GetValueOrDefault(provider) ?? ConfigurationValues.Empty;
+            if (paths.Any(path => now.Differs(before, path) || !ChildrenOf(now, path).SetEquals(ChildrenOf(before, path))))
+                return false;
+        }
+
+        return true;
+
+        static HashSet<string> ChildrenOf(ConfigurationValues values, string path) =>
+            new(values.ChildrenOf(path.Length == 0 ? null : path), StringComparer.OrdinalIgnoreCase);
+    }
+
     public void Dispose() => Current = _outer;
 }

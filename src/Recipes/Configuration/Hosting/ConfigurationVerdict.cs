@@ -45,8 +45,7 @@ internal sealed class ConfigurationVerdict(
 
     public IEnumerable<ConfigurationWarning> WarningsOf(CoordinationConfigurationProvider provider) =>
     [
-        .. Tolerated().Where(violation => Supplies(provider.Values, violation)).Select(static violation => new ConfigurationWarning(
-            violation.Sections[0], $"{violation.Reason} The instance started with this problem, so it does not block other changes.")),
+        .. Tolerated().Where(violation => !violation.IsTentative && Supplies(provider.Values, violation)).Select(WarningOf).Distinct(),
         .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
         .. provider.Lists?.Warnings(provider.Values) ?? [],
         .. checks.SelectMany(check => Run(() => check.Warnings(provider), static failure => new("", failure))),
@@ -57,7 +56,8 @@ internal sealed class ConfigurationVerdict(
     [
         .. options.Where(static live => live.Check() is not null)
             .Select(static live => $"The configuration for {live.Name} is invalid, so its last valid values are in use."),
-        .. Violations().Where(known.Blocks).Select(static violation => $"A configuration change was rejected. {violation.Reason}"),
+        .. Violations().Where(known.Blocks).Select(static violation => $"A configuration change was rejected. {violation.Reason}")
+            .Distinct(StringComparer.Ordinal),
         .. providers().Where(HasListenerFailed)
             .Select(static provider => $"A change listener failed on the latest configuration under {provider.Source.Root}."),
     ];
@@ -74,6 +74,9 @@ internal sealed class ConfigurationVerdict(
             return [failed($"Checking the configuration threw {e.GetType().Name}.")];
         }
     }
+
+    private static ConfigurationWarning WarningOf(ConfigurationViolation tolerated) =>
+        new(tolerated.Sections[0], $"{tolerated.Reason} No stored change since the instance started caused this, so it blocks no other change.");
 
     private static bool Supplies(ConfigurationValues values, ConfigurationViolation violation) =>
         violation.Sections.Any(section => section.Length == 0 || values.Keys.ContainsKey(section) || values.ChildrenOf(section).Any());
@@ -101,6 +104,7 @@ internal sealed class ConfigurationVerdict(
 
         // The monitor of options that have never been valid throws on every change, whichever key changed.
         string?[] expected = [.. Tolerated().Select(static violation => violation.Error?.Message)];
-        return new AggregateException(thrown).Flatten().InnerExceptions.Any(error => !expected.Contains(error.Message, StringComparer.Ordinal));
+        return new AggregateException(thrown).Flatten().InnerExceptions
+            .Any(error => !known.IsExpected(error) && !expected.Contains(error.Message, StringComparer.Ordinal));
     }
 }

@@ -57,6 +57,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         services.AddCoordinationLiveOptions();
         services.TryAddSingleton(new KnownViolations());
+        services.AddSingleton(provider => new EarlySetup(services, provider));
+        services.AddTransient(typeof(EarlyOptionsFactory<>));
         services.AddSingleton<IConfigurationCheck>(static provider => provider.GetRequiredService<OptionsChecks>().Start());
         services.AddSingleton(static provider => new HostConfiguration(provider));
         services.AddHealthChecks().Add(

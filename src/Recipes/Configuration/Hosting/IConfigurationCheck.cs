@@ -18,4 +18,10 @@ internal sealed record ConfigurationViolation(string Identity, IReadOnlyList<str
 {
     /// <summary>What reading the options throws if they have no last valid object. Null if the application can run with the value.</summary>
     public Exception? Error { get; init; }
+
+    /// <summary>Whether it appeared although none of the stored values that the options read has changed. It then blocks no change.</summary>
+    public bool IsUnrelated { get; init; }
+
+    /// <summary>Whether setup steps that have not run yet could resolve it.</summary>
+    public bool IsTentative { get; init; }
 }

@@ -138,6 +138,74 @@ public sealed class OptionsCheckTests : HostFixture
         Assert.Equal((RolloutState.Applied, 21), (instance.State, Current<Prices>(host).Vat));
     }
 
+    [Fact]
+    public async Task Setup_that_needs_a_service_does_not_run_before_the_application_is_ready()
+    {
+        await SetAsync("Prices:Vat", "19");
+        bool isMigrated = false;
+        using IHost host = Build("plain", builder => builder.Services
+            .AddSingleton(_ => new Lazy<string>(() => isMigrated ? "shop" : throw new IOException("No such table.")))
+            .AddOptions<Prices>().Configure<Lazy<string>>(static (prices, table) => prices.Name = table.Value)
+            .Validate(static prices => prices.Name is not null));
+        await SettledAsync();
+
+        isMigrated = true;
+        await host.StartAsync();
+
+        Assert.Equal("shop", Current<Prices>(host).Name);
+        Assert.Empty(Log.Problems());
+    }
+
+    [Theory]
+    [InlineData("21%")]
+    [InlineData("101")]
+    public async Task Options_whose_setup_needs_a_service_start_from_the_fallback_file(string invalid)
+    {
+        await File.WriteAllTextAsync(Fallback, """{"Prices:Vat":"19"}""");
+        await SetAsync("Prices:Vat", invalid);
+        using IHost host = Build("plain", static builder => builder.Services.AddOptions<Prices>()
+            .Configure<IHostEnvironment>(static (prices, environment) => prices.Name = environment.ApplicationName));
+
+        await host.StartAsync();
+
+        Assert.Equal((19, "shop"), (Current<Prices>(host).Vat, Current<Prices>(host).Name));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Failing_dependency_of_setup_code_rejects_no_unrelated_change(bool isDown)
+    {
+        await SetAsync("Prices:Vat", "19");
+        using IHost host = Build("section", builder => builder.Services.PostConfigure<Prices>(
+            prices => prices.Name = isDown ? throw new IOException($"Request {Guid.NewGuid()} failed.") : "shop"));
+        await host.StartAsync();
+        host.Services.GetRequiredService<IOptionsMonitor<Prices>>();
+
+        isDown = true;
+        await SetAsync("Banner", "Sale");
+
+        ConfigurationInstance instance = await SettledAsync();
+        Assert.Equal(RolloutState.Applied, instance.State);
+        Assert.Contains(nameof(IOException), Assert.Single(instance.Warnings).Message, StringComparison.Ordinal);
+        Assert.Equal("Sale", Saved()["Banner"]);
+    }
+
+    [Fact]
+    public async Task Violations_that_the_host_started_with_can_be_fixed_one_at_a_time()
+    {
+        await SetAsync("Prices:Vat", "101");
+        using IHost host = Build("section", static builder => builder.Services.AddOptions<Prices>()
+            .ValidateDataAnnotations().Validate(static prices => prices.Name is not null, "Name is missing."));
+        await host.StartAsync();
+
+        await SetAsync("Prices:Vat", "21");
+
+        ConfigurationInstance instance = await SettledAsync();
+        Assert.Equal(RolloutState.Applied, instance.State);
+        Assert.Contains("Name is missing.", Assert.Single(instance.Warnings).Message, StringComparison.Ordinal);
+    }
+
     private Task<ConfigurationCommit> SetAsync(string key, string? value) => new ConfigurationWriter(Writer, "/config").SetAsync(key, value);
 
     private async Task<ConfigurationInstance> SettledAsync() =>
