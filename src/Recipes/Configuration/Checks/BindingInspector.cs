@@ -22,7 +22,7 @@ internal sealed class BindingInspector(ConfigurationValues stored, IConfiguratio
 
     public List<ConfigurationWarning> Inspect()
     {
-        foreach (OptionsTrial trial in trials)
+        foreach (OptionsTrial trial in trials.Where(static trial => !trial.IsPartial))
         {
             // Logging providers share their sections with code that does not use options.
             if (trial.Options is not { } options || options.GetType().Namespace?.StartsWith("Microsoft.Extensions.Logging", StringComparison.Ordinal) == true)
@@ -66,13 +66,17 @@ internal sealed class BindingInspector(ConfigurationValues stored, IConfiguratio
 
         PropertyInfo[] properties = [.. BindableType.PropertiesOf(type)];
         string[] names = [.. properties.Select(BindableType.KeyOf)];
-        string[] settable = [.. properties.Where(static property => property.GetSetMethod() is not null).Select(BindableType.KeyOf)];
+        PropertyInfo[] settable = [.. properties.Where(static property => property.GetSetMethod() is not null)];
+
+        // The source-generated binder does not read a property whose type it does not support, such as a delegate.
+        PropertyInfo[] simple = [.. settable.Where(static property => Type.GetTypeCode(property.PropertyType) != TypeCode.Object)];
+        string[] expected = [.. (simple.Length > 0 ? simple : settable).Select(BindableType.KeyOf)];
         IEnumerable<string> sections =
             from section in reads.Paths.Select(KeyReads.ParentOf).Distinct(StringComparer.OrdinalIgnoreCase)
             where names.Any(name => reads.Paths.Contains(KeyReads.Combine(section, name)))
 
             // A read does not reach this library if a later source has the key.
-            where settable.Select(name => KeyReads.Combine(section, name)).All(key => reads.Paths.Contains(key) || configuration[key] is not null)
+            where expected.Select(name => KeyReads.Combine(section, name)).All(key => reads.Paths.Contains(key) || configuration[key] is not null)
             select section;
         string[] found = KeyReads.Outermost(new(sections, StringComparer.OrdinalIgnoreCase));
 

@@ -206,6 +206,17 @@ public sealed class OptionsCheckTests : HostFixture
         Assert.Contains("Name is missing.", Assert.Single(instance.Warnings).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Misspelled_key_is_found_if_the_binder_skips_a_complex_property()
+    {
+        using IHost host = BuildHost(static builder => builder.AddLiveOptions<Retry>(
+            "Retry", static (section, retry) => retry.Count = section.GetValue<int>("Count")));
+
+        await SetAsync("Retry:Cuont", "1");
+
+        Assert.Contains("Did you mean 'Retry:Count'?", Assert.Single((await SettledAsync()).Warnings).Message, StringComparison.Ordinal);
+    }
+
     private Task<ConfigurationCommit> SetAsync(string key, string? value) => new ConfigurationWriter(Writer, "/config").SetAsync(key, value);
 
     private async Task<ConfigurationInstance> SettledAsync() =>
