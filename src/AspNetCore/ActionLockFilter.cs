@@ -27,10 +27,10 @@ internal sealed class ActionLockFilter(ParameterInfo[] parameters) : IAsyncResou
         {
             // MVC reports an exception in the result of next() instead of throwing it.
             ResourceExecutedContext executed = await next();
-            if (executed is { Exception: OperationCanceledException canceled, ExceptionHandled: false })
+            if (executed is { Exception: { } failure, ExceptionHandled: false } && RequestLocks.Of(context.HttpContext).IsCausedByLoss(failure))
             {
                 executed.ExceptionHandled = true;
-                ExceptionDispatchInfo.Throw(canceled);
+                ExceptionDispatchInfo.Throw(failure);
             }
         });
 

@@ -57,7 +57,7 @@ internal sealed class RequestLocks
             await endpoint(context);
             wasLost = IsLost;
         }
-        catch (OperationCanceledException) when (IsLost)
+        catch (Exception e) when (IsCausedByLoss(e))
         {
             wasLost = true;
         }
@@ -127,6 +127,9 @@ internal sealed class RequestLocks
         if (IsLost)
             throw new OperationCanceledException("The lock of the request was lost.");
     }
+
+    /// <summary>Whether a lock was lost, and the failure is that of canceled work or of a guarded write.</summary>
+    public bool IsCausedByLoss(Exception failure) => IsLost && failure is OperationCanceledException or SessionLostException;
 
     private static IDistributedLock CreateLock(HttpContext context, string name, RequiredLock[] required)
     {

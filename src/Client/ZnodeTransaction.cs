@@ -98,7 +98,8 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
         {
             if (guard.HandleLostToken.IsCancellationRequested || guard.SafeFor <= TimeSpan.Zero)
                 throw new SessionLostException(
-                    $"The transaction was not sent because ownership of {guard.HolderPath} is lost.", guard.HolderPath);
+                    $"The transaction was not sent because ownership of {guard.HolderPath} is lost or has exceeded its maximum hold time.",
+                    guard.HolderPath);
         }
 
         MultiOperation[] request =

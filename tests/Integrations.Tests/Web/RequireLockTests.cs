@@ -192,6 +192,23 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
         await AssertReleasedAsync("orders/80");
     }
 
+    [Theory]
+    [InlineData("/api/orders/81/limited")]
+    [InlineData("/mvc/orders/81/limited")]
+    public async Task A_guarded_write_of_an_overdue_handler_returns_503(string url)
+    {
+        Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
+        IDistributedLockHandle handle = await _gate.Entered.Task.WaitAsync(Hang.Limit);
+        _app.Clock.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.HoldsAsync(() => handle.HandleLostToken.IsCancellationRequested, static () => "the token was not canceled.");
+        IZnodeTransaction write = _app.Services.GetRequiredService<ICoordinationClient>().BeginTransaction().GuardedBy(handle).Check("/locks", -1);
+
+        _gate.Opened.SetException(await Assert.ThrowsAsync<SessionLostException>(async () => await write.CommitAsync()));
+
+        await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "too long", response);
+        await AssertReleasedAsync("orders/81");
+    }
+
     [Fact]
     public async Task A_handler_that_requests_its_own_lock_is_named_in_a_warning()
     {
