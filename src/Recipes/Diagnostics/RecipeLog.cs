@@ -50,7 +50,8 @@ internal static partial class RecipeLog
     public static partial void BackgroundWorkFailed(this ILogger logger, string subject, Exception exception);
 
     [LoggerMessage(3013, LogLevel.Error,
-        "The contender {Path} uses another naming, so its client and this one can both hold the lock or lead at the same time. {Advice}")]
+        "The contender {Path} uses another naming, so its client and this one can both hold the lock or lead at the same time. {Advice} "
+        + "Old and new instances may not exclude each other either, so stop the old ones before you deploy that change.")]
     public static partial void IncompatibleContender(this ILogger logger, ZnodePath path, string advice);
 
     [LoggerMessage(3100, LogLevel.Information, "Became the leader of {Path} as {ParticipantId} with fencing token {FencingToken}.")]
