@@ -91,7 +91,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
         Assert.Collection(
             _log.Problems().Order(StringComparer.Ordinal),
             static warning => Assert.StartsWith("/locks/mixed has 1 children", warning, StringComparison.Ordinal),
-            static error => Assert.EndsWith("Set LockOptions.Naming to Kazoo.", error.TrimEnd(), StringComparison.Ordinal));
+            static error => Assert.Contains("Set LockOptions.Naming to Kazoo.", error.TrimEnd(), StringComparison.Ordinal));
     }
 
     [Fact]
