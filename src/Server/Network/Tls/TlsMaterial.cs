@@ -16,15 +16,24 @@ internal sealed class TlsMaterial
     private readonly SslStreamCertificateContext _certificate;
     private readonly X509Certificate2Collection _roots;
 
-    private TlsMaterial(ServerTlsOptions options, SslStreamCertificateContext certificate, X509Certificate2Collection roots)
+    private TlsMaterial(
+        ServerTlsOptions options, SslStreamCertificateContext certificate, X509Certificate2Collection issuers, X509Certificate2Collection roots)
     {
         _options = options;
         _certificate = certificate;
         _roots = roots;
+        Issuers = issuers;
         X509Certificate2[] chain = [certificate.TargetCertificate, .. certificate.IntermediateCertificates];
         NotBefore = chain.Max(static one => new DateTimeOffset(one.NotBefore.ToUniversalTime()));
         NotAfter = chain.Min(static one => new DateTimeOffset(one.NotAfter.ToUniversalTime()));
     }
+
+    public X509Certificate2 Certificate => _certificate.TargetCertificate;
+
+    /// <summary>The other certificates in the key store.</summary>
+    public X509Certificate2Collection Issuers { get; }
+
+    public X509Certificate2Collection Roots => _roots;
 
     /// <summary>The time from which the server's certificate and all intermediate certificates that it sends are valid.</summary>
     public DateTimeOffset NotBefore { get; }
@@ -55,7 +64,7 @@ internal sealed class TlsMaterial
         try
         {
             // Build the chain offline, so that a URL in a certificate causes no network request.
-            TlsMaterial material = new(options, SslStreamCertificateContext.Create(own, others, offline: true), roots);
+            TlsMaterial material = new(options, SslStreamCertificateContext.Create(own, others, offline: true), others, roots);
             material.CreateHandshake();
             return material;
         }
@@ -64,6 +73,9 @@ internal sealed class TlsMaterial
             throw new ServerConfigurationException($"Invalid TLS configuration: {e.Message}");
         }
     }
+
+    /// <summary>Combines this trust store with the key store of another set.</summary>
+    public TlsMaterial WithCertificateOf(TlsMaterial other) => new(_options, other._certificate, other.Issuers, _roots);
 
     /// <summary>Creates the options for one incoming handshake.</summary>
     public SslServerAuthenticationOptions CreateHandshake()
