@@ -33,6 +33,13 @@ public sealed class TestAuthority : IDisposable
     /// <summary>The authority's own certificate, without its key.</summary>
     public X509Certificate2 Root { get; }
 
+    /// <summary>Issues the root again, with the same name and key, to expire in <paramref name="until"/> days.</summary>
+    public X509Certificate2 ReissueRoot(int until)
+    {
+        using ECDsa key = _issuer.GetECDsaPrivateKey()!;
+        return AuthorityRequest(_issuer.SubjectName, key).CreateSelfSigned(new DateTimeOffset(_issuer.NotBefore), DateTimeOffset.UtcNow.AddDays(until));
+    }
+
     /// <summary>Creates an intermediate authority. Its <see cref="Root"/> is the intermediate certificate.</summary>
     public TestAuthority Certify(string subject)
     {

@@ -58,6 +58,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     {
         _addresses = new ElectionAddressBook(committed, lastSeen);
         options.Security.SetMembers(committed, lastSeen);
+        options.Security.Certificates?.OwnHosts = [.. _addresses.Find(options.MyId, null).Select(static address => address.Host)];
         Apply((links, members) => links.SetMembers(members), _addresses.Members);
     }
 

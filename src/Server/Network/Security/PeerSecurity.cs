@@ -49,7 +49,7 @@ internal sealed class PeerSecurity : IPeerSecurity
         if (!tlsOptions.IsOn && !saslOptions.Enabled)
             return None;
 
-        PeerTls? tls = tlsOptions.IsOn ? new(tlsOptions, new TlsCertificates(tlsOptions.Common, log, time)) : null;
+        PeerTls? tls = tlsOptions.IsOn ? new(tlsOptions, new TlsCertificates(tlsOptions.Common, log, time) { Quorum = tlsOptions }) : null;
         tls?.SetMembers(options.Ensemble.Members, null);
         JaasConfiguration? jaas = saslOptions.Enabled ? options.Security.ReadJaas() : null;
         PeerSasl? sasl = saslOptions.Enabled

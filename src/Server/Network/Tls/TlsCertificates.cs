@@ -5,7 +5,7 @@ namespace Coordination.Server.Network;
 /// <summary>
 /// Holds the current certificates and reloads them when their files change. It polls the files' content, because file events and timestamps
 /// miss a Kubernetes secret update, which swaps a link to the parent directory. The old certificates stay in use if the new files cannot be
-/// loaded, or if the old ones are still valid and the new ones are expired or not yet valid.
+/// loaded. An unexpired certificate also stays while it passes a check that its replacement fails, but a new trust store always takes effect.
 /// </summary>
 internal sealed class TlsCertificates : IAsyncDisposable
 {
@@ -17,11 +17,11 @@ internal sealed class TlsCertificates : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly TimeProvider _calendar;
     private Task _watching = Task.CompletedTask;
-    private TlsMaterial _current;
+    private volatile CertificateCheck _current;
     private byte[] _seen = [];
 
-    /// <summary>Reloaded certificates that are not yet valid or have expired, and so have not replaced <see cref="Current"/>.</summary>
-    private TlsMaterial? _waiting;
+    /// <summary>A renewed certificate that is held back. It has the same trust store as <see cref="Current"/>.</summary>
+    private CertificateCheck? _waiting;
 
     /// <summary>Loads the certificates.</summary>
     /// <param name="log">Receives the result of each reload.</param>
@@ -37,16 +37,22 @@ internal sealed class TlsCertificates : IAsyncDisposable
         // Take the fingerprint before loading, so that a change between the two steps causes a reload.
         if (options.ReloadCertificates)
             _seen = TryFingerprint(out _);
-        _current = TlsMaterial.Load(options);
-        if (_current.InvalidityAt(_calendar.GetUtcNow()) is { } reason)
+        _current = new CertificateCheck(TlsMaterial.Load(options), options);
+        if (FaultOf(_current) is { } reason)
             log.CertificateNotValid(reason);
     }
 
     /// <summary>The certificates for the next handshake.</summary>
-    public TlsMaterial Current => Volatile.Read(ref _current);
+    public TlsMaterial Current => _current.Material;
 
-    /// <summary>The time until the current certificate expires, which is negative afterwards.</summary>
-    public TimeSpan TimeToExpiry => Current.NotAfter - _calendar.GetUtcNow();
+    /// <summary>How members check each other's names, or null for a port that serves clients.</summary>
+    public QuorumTlsOptions? Quorum { get; init; }
+
+    /// <summary>This server's hosts in the member list. A renewed certificate must keep one of them.</summary>
+    public IReadOnlyList<string> OwnHosts { get; set; } = [];
+
+    /// <summary>The time until the first certificate in the current chain expires, which is negative afterwards.</summary>
+    public TimeSpan TimeToExpiry => _current.NotAfter - _calendar.GetUtcNow();
 
     public void BeginWatching() => _watching = WatchAsync(_stopping.Token);
 
@@ -74,8 +80,8 @@ internal sealed class TlsCertificates : IAsyncDisposable
         byte[] found = TryFingerprint(out string? error);
         if (found.AsSpan().SequenceEqual(_seen))
         {
-            if (_waiting is { } waiting)
-                TryUse(waiting);
+            if (_waiting is { } waiting && ObjectionTo(waiting, _current) is null)
+                Use(waiting);
             return;
         }
 
@@ -90,8 +96,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
 
         try
         {
-            if (TryUse(TlsMaterial.Load(_options)) is { } reason)
-                _log.CertificatesNotReloaded(reason);
+            Reload();
         }
         catch (Exception e)
         {
@@ -100,22 +105,51 @@ internal sealed class TlsCertificates : IAsyncDisposable
         }
     }
 
-    /// <returns>Why the loaded certificates cannot be used yet, or null if they are now in use.</returns>
-    private string? TryUse(TlsMaterial loaded)
+    private void Reload()
+    {
+        CertificateCheck loaded = new(TlsMaterial.Load(_options), _options);
+        CertificateCheck kept = new(loaded.Material.WithCertificateOf(Current), _options);
+        bool wasTrusted = _current.TrustFault is null;
+        if (ObjectionTo(loaded, kept) is { } objection)
+        {
+            (_current, _waiting) = (kept, loaded);
+            _log.CertificatesNotReloaded($"{objection}. Unless this is intended, correct the files before a restart, which would use them");
+        }
+        else
+        {
+            Use(loaded);
+        }
+
+        if (_options.ValidatesServers && wasTrusted && _current.TrustFault is { } fault)
+            _log.OwnCertificateDistrusted(fault);
+    }
+
+    /// <returns>Why the renewed certificate must not replace the previous one now, or null.</returns>
+    private string? ObjectionTo(CertificateCheck renewed, CertificateCheck previous)
     {
         DateTimeOffset now = _calendar.GetUtcNow();
-        string? invalidity = loaded.InvalidityAt(now);
-        _waiting = invalidity is not null && _current.InvalidityAt(now) is null ? loaded : null;
-        if (_waiting is not null)
-            return invalidity;
+        if (previous.InvalidityAt(now) is not null)
+            return null;
 
-        Volatile.Write(ref _current, loaded);
-        if (invalidity is null)
-            _log.CertificatesReloaded();
-        else
-            _log.CertificateNotValid(invalidity);
-        return null;
+        // Check the names first. If they are malformed, that throws during the reload, and not during a later poll.
+        string? lostName = Quorum is { VerifyHostNames: false, BindCertificateToServerId: false }
+            ? null
+            : CertificateNames.FindLoss(
+                previous.Material.Certificate, renewed.Material.Certificate, OwnHosts, allowWildcards: Quorum?.BindCertificateToServerId != true);
+        return renewed.InvalidityAt(now) ?? renewed.NewFaultSince(previous) ?? lostName;
     }
+
+    private void Use(CertificateCheck loaded)
+    {
+        (_current, _waiting) = (loaded, null);
+        if (FaultOf(loaded) is { } fault)
+            _log.CertificateNotValid(fault);
+        else
+            _log.CertificatesReloaded();
+    }
+
+    /// <summary>Why every peer rejects a certificate, or null.</summary>
+    private string? FaultOf(CertificateCheck check) => check.InvalidityAt(_calendar.GetUtcNow()) ?? check.UsageFault;
 
     /// <summary>Hashes the key and trust stores. Returns an empty array if a file is unreadable, such as during its replacement.</summary>
     private byte[] TryFingerprint(out string? error)

@@ -16,6 +16,7 @@ public sealed class CertificateValidityTests : IDisposable
     private const int Reloaded = 501;
     private const int NotReloaded = 502;
     private const int NotValid = 230;
+    private const int Distrusted = 920;
 
     private readonly TempDirectory _directory = new();
     private readonly TestAuthority _authority = new();
@@ -85,14 +86,121 @@ public sealed class CertificateValidityTests : IDisposable
         Assert.Equal(("client", 10), (expiry.Key, Math.Round(TimeSpan.FromSeconds(expiry.Value).TotalDays)));
     }
 
+    [Theory]
+    [InlineData(3, 3)]
+    [InlineData(10, 3, 20)]
+    [InlineData(10, 20, -1)]
+    public async Task Expiry_includes_the_newest_copy_of_the_root_and_no_unrelated_root(int expected, params int[] rootDays)
+    {
+        using TestAuthority unrelated = new("CN=Unrelated");
+        Write("CN=valid", -1, 10);
+        Trust([unrelated.ReissueRoot(1), .. rootDays.Select(_authority.ReissueRoot)]);
+        await using TlsCertificates certificates = WatchAsMember();
+        Assert.Equal(expected, Math.Round(certificates.TimeToExpiry.TotalDays));
+    }
+
+    [Fact]
+    public async Task Expiry_includes_a_root_that_is_only_in_the_key_store()
+    {
+        using TestAuthority intermediate = _authority.Certify("CN=Intermediate");
+        Write(intermediate.Issue("CN=valid"), intermediate.Root, _authority.ReissueRoot(3));
+        await using TlsCertificates certificates = Watch();
+        Assert.Equal(3, Math.Round(certificates.TimeToExpiry.TotalDays));
+    }
+
+    [Theory]
+    [InlineData("clientAuth", NotValid)]
+    [InlineData("serverAuth", NotValid)]
+    [InlineData("digitalSignature", Reloaded)]
+    public async Task Certificate_without_a_required_usage_waits_until_the_previous_one_expires(string usage, int afterwards)
+    {
+        Write("CN=valid", -1, 2);
+        Trust(_authority.Root);
+        await using TlsCertificates certificates = WatchAsMember();
+        Write(usage == "digitalSignature"
+            ? _authority.Issue("CN=new", static request => request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.NonRepudiation, true)))
+            : _authority.Issue("CN=new", use: usage == "clientAuth" ? TestAuthority.ServerUse : TestAuthority.ClientUse));
+        Assert.Equal((NotReloaded, "CN=valid"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+        Assert.Contains(usage, _logger.LatestRecord.Message, StringComparison.Ordinal);
+
+        _calendar.Advance(TimeSpan.FromDays(3));
+        Assert.Equal((afterwards, "CN=new"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+    }
+
+    [Fact]
+    public async Task Client_port_needs_neither_clientAuth_nor_trust_that_the_previous_certificate_lacked()
+    {
+        using TestAuthority next = new("CN=Next Root");
+        Write("CN=valid", -1, 10);
+        await using TlsCertificates certificates = Watch();
+        Write(next.Issue("CN=new", use: TestAuthority.ServerUse));
+        Assert.Equal((Reloaded, "CN=new"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+    }
+
+    [Fact]
+    public async Task Certificate_of_a_new_authority_waits_for_the_trust_store_whose_changes_always_take_effect()
+    {
+        using TestAuthority next = new("CN=Next Root");
+        using TestAuthority removed = new("CN=Removed Root");
+        Write("CN=valid", -1, 10);
+        Trust(_authority.Root, removed.Root);
+        await using TlsCertificates certificates = WatchAsMember();
+        Write(next.Issue("CN=new"));
+        Trust(_authority.Root);
+        Assert.Equal((NotReloaded, "CN=valid"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+        Assert.Equal(_authority.Root, Assert.Single(certificates.Current.Roots));
+
+        Trust(_authority.Root, next.Root);
+        Assert.Equal((Reloaded, "CN=new"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+
+        Trust(_authority.Root);
+        Assert.Equal((Reloaded, Distrusted), (await NextEventAsync(TimeSpan.FromSeconds(1)), await NextEventAsync(TimeSpan.Zero)));
+    }
+
+    [Theory]
+    [InlineData("zk1.a.test all.a.test", "zk2.a.test all.a.test", "zk1.a.test", NotReloaded)]
+    [InlineData("zk1.a.test all.a.test", "ZK1.a.test", "zk1.a.test", Reloaded)]
+    [InlineData("zk1.a.test localhost", "zk2.a.test localhost", "0.0.0.0", NotReloaded)]
+    [InlineData("*.a.test", "zk1.a.test", "0.0.0.0", Reloaded)]
+    [InlineData("*.a.test", "*.a.test", "0.0.0.0", Reloaded)]
+    [InlineData("*.a.test", "*.b.test", "0.0.0.0", NotReloaded)]
+    [InlineData("zk1.a.test", "*.a.test", "zk1.a.test", Reloaded)]
+    [InlineData("zk1.a.test", "*.a.test", "zk1.a.test", NotReloaded, true, true)]
+    [InlineData("zk1.a.test", "zk2.a.test", "zk1.a.test", Reloaded, false)]
+    public async Task Renewed_certificate_must_keep_the_name_that_peers_check(
+        string previous, string renewed, string host, int expected, bool verifies = true, bool binds = false)
+    {
+        WriteFor(previous);
+        Trust(_authority.Root);
+        await using TlsCertificates certificates = WatchAsMember(new() { VerifyHostNames = verifies, BindCertificateToServerId = binds });
+        certificates.OwnHosts = [host];
+        WriteFor(renewed);
+        Assert.Equal(expected, await NextEventAsync(TimeSpan.FromSeconds(1)));
+
+        void WriteFor(string hosts)
+        {
+            SubjectAlternativeNameBuilder names = new();
+            Array.ForEach(hosts.Split(' '), names.AddDnsName);
+            Write(_authority.Issue("CN=member", request => request.CertificateExtensions.Add(names.Build())));
+        }
+    }
+
     private static string Subject(TlsCertificates certificates) =>
         certificates.Current.CreateHandshake().ServerCertificateContext!.TargetCertificate.Subject;
 
-    private TlsCertificates Watch()
+    private TlsCertificates WatchAsMember(QuorumTlsOptions? quorum = null)
     {
-        ServerTlsOptions options = new() { ReloadCertificates = true, ClientCertificates = ClientCertificates.None };
+        quorum ??= new();
+        quorum.TrustStore.Location = _directory.Combine("trust.pem");
+        return Watch(quorum);
+    }
+
+    private TlsCertificates Watch(QuorumTlsOptions? quorum = null)
+    {
+        ServerTlsOptions options = quorum?.Common ?? new() { ClientCertificates = ClientCertificates.None };
+        options.ReloadCertificates = true;
         options.KeyStore.Location = _directory.Combine("server.pem");
-        TlsCertificates certificates = new(options, new ServerLog(_logger, new MonotonicClock(_time)), _time, _calendar);
+        TlsCertificates certificates = new(options, new ServerLog(_logger, new MonotonicClock(_time)), _time, _calendar) { Quorum = quorum };
         certificates.BeginWatching();
         return certificates;
     }
@@ -100,7 +208,15 @@ public sealed class CertificateValidityTests : IDisposable
     private void Write(string subject, int from, int until)
     {
         using X509Certificate2 certificate = _authority.Issue(subject, from: from, until: until);
-        TestAuthority.WritePem(_directory.Combine("next.pem"), certificate);
+        Write(certificate);
+    }
+
+    private void Trust(params X509Certificate2[] roots) =>
+        File.WriteAllLines(_directory.Combine("trust.pem"), roots.Select(static root => root.ExportCertificatePem()));
+
+    private void Write(X509Certificate2 certificate, params X509Certificate2[] issuers)
+    {
+        TestAuthority.WritePem(_directory.Combine("next.pem"), certificate, null, issuers);
         File.Move(_directory.Combine("next.pem"), _directory.Combine("server.pem"), overwrite: true);
     }
 
