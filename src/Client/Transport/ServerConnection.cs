@@ -95,13 +95,15 @@ internal sealed class ServerConnection : IDisposable
 
     public FrameBuffer Output => _output;
 
-    public bool HasSpace => _output.Length + (Tls?.Pending ?? 0) < OutputLimit;
+    public bool HasSpace => _output.Length < OutputLimit;
 
     /// <summary>Whether to wait for the socket to become writable.</summary>
-    public bool WantsWrite => Stage == ConnectionStage.Connecting || _sent < _output.Length || Tls is { Pending: > 0 };
+    public bool WantsWrite => Stage == ConnectionStage.Connecting || HasOutput;
 
     /// <summary>Whether input may be buffered although the socket is not readable.</summary>
-    public bool MayHoldInput => Tls is { MayHoldInput: true };
+    public bool MayHoldInput => Tls is { HoldsInput: true };
+
+    private bool HasOutput => _sent < _output.Length || Tls is { HasOutput: true };
 
     /// <summary>Starts the TCP connection. Returns false if it fails immediately.</summary>
     public bool BeginConnect()
@@ -158,12 +160,21 @@ internal sealed class ServerConnection : IDisposable
     /// <summary>Sends as much as the socket accepts. Returns false if the network failed.</summary>
     public bool Flush()
     {
-        if (Tls is { } tls)
-            return FlushThrough(tls);
-
-        while (_sent < _output.Length)
+        while (HasOutput)
         {
-            int count = Socket.Send(_output.WrittenSpan[_sent..], SocketFlags.None, out SocketError error);
+            ReadOnlyMemory<byte> unsent = _output.WrittenMemory[_sent..];
+            int count;
+            SocketError error;
+            try
+            {
+                count = Tls is { } tls ? tls.Send(unsent, out error) : Socket.Send(unsent.Span, SocketFlags.None, out error);
+            }
+            catch (Exception e) when (e is IOException or AuthenticationException)
+            {
+                Failure = e.Message;
+                return false;
+            }
+
             if (error == SocketError.WouldBlock)
                 return true;
             if (error != SocketError.Success)
@@ -184,12 +195,12 @@ internal sealed class ServerConnection : IDisposable
     public ReceiveResult Receive()
     {
         EnsureInputSpace();
-        Span<byte> free = _input.AsSpan(_inputEnd);
+        Memory<byte> free = _input.AsMemory(_inputEnd);
         int count;
         SocketError error;
         try
         {
-            count = Tls is { } tls ? tls.Receive(free, out error) : Socket.Receive(free, SocketFlags.None, out error);
+            count = Tls is { } tls ? tls.Receive(free, out error) : Socket.Receive(free.Span, SocketFlags.None, out error);
         }
         catch (Exception e) when (Tls is not null && e is IOException or AuthenticationException)
         {
@@ -205,9 +216,10 @@ internal sealed class ServerConnection : IDisposable
             return ReceiveResult.Ended;
         }
 
-        // A partly filled buffer means that the socket has no more input, except with TLS, where the channel may have buffered more.
+        // A partly filled buffer means that the socket has no more input.
         _inputEnd += count;
-        return count < free.Length && Tls is null ? ReceiveResult.ReceivedAll : ReceiveResult.Received;
+        bool isDrained = Tls?.IsDrained ?? count < free.Length;
+        return isDrained ? ReceiveResult.ReceivedAll : ReceiveResult.Received;
     }
 
     /// <summary>Takes the body of the next complete frame, which is valid until the next <see cref="Receive"/>.</summary>
@@ -254,19 +266,6 @@ internal sealed class ServerConnection : IDisposable
         {
             // The option is only an optimization: without it, a refused connection takes longer to fail.
         }
-    }
-
-    private bool FlushThrough(TlsChannel tls)
-    {
-        if (_output.Length > 0)
-            tls.Write(_output.WrittenSpan);
-        _output.Clear();
-        SocketError error = tls.Send();
-        if (error == SocketError.Success)
-            return true;
-
-        Failure = new SocketException((int)error).Message;
-        return false;
     }
 
     // The buffer grows with the bytes that have arrived, never with a frame's announced length.

@@ -2,7 +2,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The transport for plain-text connections of clients and members. TLS and SASL between members always use streams.</summary>
+/// <summary>The transport for established connections of clients and members. Handshakes always use streams.</summary>
 internal enum TransportKind
 {
     /// <summary>The name that version 0.1.0 used for the portable transport. It selects <see cref="Streams"/>.</summary>

@@ -21,7 +21,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly HandshakeSlots? _probes;
 
     /// <summary>
-    /// The stream transport for the client port. When the epoll transport (<see cref="_polled"/>) serves that port instead, this one
+    /// The stream transport for the client port. When the epoll transport (<see cref="_polled"/>) accepts on that port instead, this one
     /// handles only the four-letter commands that arrive while the connection limit is reached.
     /// </summary>
     private readonly StreamTransport _client;
@@ -29,7 +29,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly StreamTransport? _secure;
 
     /// <param name="certificates">The certificates, or null without TLS.</param>
-    /// <param name="poll">The polling thread, or null to use streams for plain text too.</param>
+    /// <param name="poll">The polling thread, or null to use streams for established connections too.</param>
     public ServerListeners(
         CoordinationServerOptions options, ServerEnvironment environment, TlsCertificates? certificates, IConnectionEvents events,
         PollingThread? poll)
@@ -41,23 +41,19 @@ internal sealed class ServerListeners : IAsyncDisposable
         if (limit != options.MaxConnections)
             _probes = new HandshakeSlots(DescriptorLimit.Probes, environment.Time) { GracePeriod = TimeSpan.Zero };
 
+        _polled = poll is null ? null : new PollingTransport(poll, events);
         ClientTlsHandshake? tls = null;
         if (certificates is not null)
         {
             Handshakes = new HandshakeSlots(options.Tls.MaxHandshakes, environment.Time);
             tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, events, environment.Time);
             if (options.Tls.Port is not null)
-                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync };
+                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync, Successor = _polled };
         }
 
-        if (tls is not null && options.Tls.OnClientPort)
-        {
-            _client = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync };
-            return;
-        }
-
-        _client = new StreamTransport(events, environment.Time);
-        _polled = poll is null ? null : new PollingTransport(poll, events);
+        _client = tls is not null && options.Tls.OnClientPort
+            ? new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync, Successor = _polled }
+            : new StreamTransport(events, environment.Time);
     }
 
     public long EndedConnections => _counter.Ended;
@@ -65,7 +61,8 @@ internal sealed class ServerListeners : IAsyncDisposable
     /// <summary>The TLS handshakes in progress, or null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; }
 
-    private IEnumerable<ITransport> Transports => new ITransport?[] { _polled, _client, _secure }.OfType<ITransport>();
+    /// <summary>The transport that accepts on the client port. Only the stream transport can detect TLS there.</summary>
+    private ITransport ClientAcceptor => _polled is null || _client.Successor is not null ? _client : _polled;
 
     /// <summary>Binds the ports and starts accepting.</summary>
     /// <returns>The bound addresses. Each is null if the server does not have that port.</returns>
@@ -80,7 +77,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         IPEndPoint? client = null;
         IPEndPoint? secure = null;
         if (_options.ListensOnClientPort)
-            client = Listen(_polled ?? (ITransport)_client, _client, new IPEndPoint(address, _options.Port), "client port");
+            client = Listen(ClientAcceptor, _client, new IPEndPoint(address, _options.Port), "client port");
         if (_secure is not null)
             secure = Listen(_secure, _secure, new IPEndPoint(_options.Tls.ListenAddress ?? address, _options.Tls.Port ?? 0), "TLS port");
         return (client, secure);
@@ -93,7 +90,9 @@ internal sealed class ServerListeners : IAsyncDisposable
         using CancellationTokenSource limit = new(timeout, TimeProvider.System);
         try
         {
-            await Task.WhenAll(Transports.Select(transport => transport.StopAsync(limit.Token)));
+            await Task.WhenAll(_client.StopAsync(limit.Token), _secure?.StopAsync(limit.Token) ?? Task.CompletedTask);
+            if (_polled is not null)
+                await _polled.StopAsync(limit.Token);
         }
         finally
         {

@@ -5,7 +5,7 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// Turns accepted and dialed sockets into <see cref="ClientConnection"/>s, for clients and for members. <see cref="PollingTransport"/>
-/// is the fast path for plain text on Linux. <see cref="StreamTransport"/> runs everywhere and carries TLS.
+/// is the fast path on Linux. <see cref="StreamTransport"/> runs everywhere, and performs all handshakes.
 /// </summary>
 internal interface ITransport : IAsyncDisposable
 {

@@ -15,7 +15,6 @@ internal sealed class Connector
     private readonly CoordinationOptions _options;
     private readonly ClientSession _session;
     private readonly RequestInbox _inbox;
-    private readonly WakeUp _wake;
     private readonly ClientTime _time;
     private readonly ILogger _log;
     private readonly HostAddresses _hosts;
@@ -37,7 +36,7 @@ internal sealed class Connector
         ClientTime time,
         ILogger log)
     {
-        (_options, _session, _inbox, _wake, _time, _log) = (options, session, inbox, wake, time, log);
+        (_options, _session, _inbox, _time, _log) = (options, session, inbox, time, log);
         _hosts = new(services?.Resolver ?? HostResolver.Default);
         Tls = TlsSettings.Of(options.Tls, services?.ConfigureTls);
         Renewal = Tls?.Certificate is { } file ? new(Tls, file, inbox, time, log) : null;
@@ -254,7 +253,7 @@ internal sealed class Connector
             try
             {
                 connection.Certificate ??= settings.Certificate?.ReadOrKeep();
-                channel = TlsChannel.Open(connection.Socket, settings.For(connection.Host, connection.Certificate), _wake.Wake);
+                channel = TlsChannel.Open(connection.Socket, settings.For(connection.Host, connection.Certificate));
             }
             catch (Exception e)
             {

@@ -1,48 +1,46 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Runtime.ExceptionServices;
+using Coordination.Protocol;
 
 namespace Coordination.Client;
 
 /// <summary>
 /// A TLS channel that neither blocks the I/O thread nor needs the thread pool, so that the session survives thread pool starvation. Only
-/// the handshake blocks, because it may read files or call the application.
+/// the handshake blocks, because it may read files or call the application. The channel does not own the socket.
 /// </summary>
 internal sealed class TlsChannel : IDisposable
 {
-    // The buffer for decrypted input. It has the maximum size of a TLS record.
-    private readonly byte[] _plain = new byte[16 * 1024];
-    private readonly CipherStream _cipher;
-    private readonly SslStream _tls;
-    private readonly Action _wake;
-    private Task _reading = Task.CompletedTask;
-    private bool _isReading;
-    private int _start;
-    private int _end;
+    private readonly byte[] _ciphertext = new byte[32 * 1024];
+    private readonly Socket _socket;
+    private readonly TlsStream _tls;
+    private bool _isSocketDrained;
 
-    private TlsChannel(Socket socket, Action wake)
+    private TlsChannel(Socket socket)
     {
-        _cipher = new(socket);
-        _tls = new(_cipher, leaveInnerStreamOpen: false);
-        _wake = wake;
+        _socket = socket;
+        _tls = new(new NetworkStream(socket, ownsSocket: false));
     }
 
-    public int Pending => _cipher.Pending;
+    public bool HasOutput => _tls.HasOutput;
 
-    /// <summary>Whether input may be buffered here although the socket is not readable.</summary>
-    public bool MayHoldInput { get; private set; }
+    /// <summary>Whether input is buffered here, so that <see cref="Receive"/> has a result although the socket is not readable.</summary>
+    public bool HoldsInput { get; private set; }
+
+    /// <summary>Whether the last <see cref="Receive"/> took all the input that had arrived.</summary>
+    public bool IsDrained => _isSocketDrained && !HoldsInput;
 
     /// <summary>
     /// Performs the handshake, and blocks until it ends or the socket is disposed. The application's callbacks can throw any exception.
     /// </summary>
-    public static TlsChannel Open(Socket socket, SslClientAuthenticationOptions options, Action wake)
+    public static TlsChannel Open(Socket socket, SslClientAuthenticationOptions options)
     {
-        var channel = new TlsChannel(socket, wake);
+        socket.Blocking = true;
+        var channel = new TlsChannel(socket);
         try
         {
-            socket.Blocking = true;
             channel._tls.AuthenticateAsClient(options);
-            channel._cipher.StopBlocking();
+            channel._tls.Detach();
+            socket.Blocking = false;
             return channel;
         }
         catch
@@ -52,65 +50,40 @@ internal sealed class TlsChannel : IDisposable
         }
     }
 
-    /// <summary>Reads like a non-blocking <see cref="Socket.Receive(Span{byte}, SocketFlags, out SocketError)"/>.</summary>
-    /// <exception cref="IOException">The network failed, or the input is not valid TLS.</exception>
-    public int Receive(Span<byte> target, out SocketError error)
+    /// <summary>Reads like a non-blocking socket, with at most one system call.</summary>
+    /// <exception cref="IOException">The input is not valid TLS.</exception>
+    public int Receive(Memory<byte> target, out SocketError error)
     {
         error = SocketError.Success;
-        if (_start == _end && !Fill())
+        if (!_tls.CanDecrypt())
         {
-            MayHoldInput = false;
+            int received = _socket.Receive(_ciphertext.AsSpan(), SocketFlags.None, out error);
+            if (error != SocketError.Success || received == 0)
+                return 0;
+
+            _isSocketDrained = received < _ciphertext.Length;
+            _tls.Feed(_ciphertext.AsMemory(0, received));
+        }
+
+        if (!_tls.CanDecrypt())
+        {
             error = SocketError.WouldBlock;
             return 0;
         }
 
-        int count = Math.Min(target.Length, _end - _start);
-        _plain.AsSpan(_start, count).CopyTo(target);
-        _start += count;
-        MayHoldInput = count > 0;
+        int count = _tls.Decrypt(target);
+        HoldsInput = _tls.CanDecrypt();
         return count;
     }
 
-    public void Write(ReadOnlySpan<byte> bytes) => _tls.Write(bytes);
-
-    public SocketError Send() => _cipher.Send();
+    /// <summary>Sends like a non-blocking socket. The next call must start with the bytes that this call did not report as sent.</summary>
+    /// <exception cref="IOException">The TLS session has failed.</exception>
+    public int Send(ReadOnlyMemory<byte> bytes, out SocketError error)
+    {
+        int count = _socket.Send(_tls.Encrypt(bytes), SocketFlags.None, out error);
+        return error == SocketError.Success ? _tls.MarkSent(count) : 0;
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _tls.Dispose();
-
-    /// <summary>Starts or continues a read. Returns false if it is still pending.</summary>
-    private bool Fill()
-    {
-        if (!_isReading)
-        {
-            _isReading = true;
-            _reading = ReadAsync();
-        }
-
-        // Feed runs the pending read's continuation inline, which can complete _reading.
-        while (!_reading.IsCompleted)
-        {
-            if (!_cipher.Feed())
-                return false;
-        }
-
-        _isReading = false;
-        if (_reading.Exception?.InnerException is { } failure)
-            ExceptionDispatchInfo.Throw(failure);
-        return true;
-    }
-
-    private async Task ReadAsync()
-    {
-        try
-        {
-            int count = await _tls.ReadAsync(_plain);
-            (_start, _end) = (0, count);
-        }
-        finally
-        {
-            // Wake the I/O thread, in case the runtime completed this read on another thread.
-            _wake();
-        }
-    }
 }

@@ -8,7 +8,7 @@ namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>
 /// Handles the connections between a leader and its learners: listens on the quorum port and the observer master port, and connects to the
-/// leader. Uses epoll if there is a polling thread and neither TLS nor SASL is on, and streams otherwise. Safe to call from any thread.
+/// leader. Established connections use epoll if there is a polling thread, and streams otherwise. Safe to call from any thread.
 /// </summary>
 internal sealed class LearnerTransport : IAsyncDisposable
 {
@@ -28,6 +28,7 @@ internal sealed class LearnerTransport : IAsyncDisposable
         _options = options;
         _learners = new ConnectionCounter(perAddress: 0, options.MaxLinks);
         _observers = new ConnectionCounter(perAddress: 0, options.MaxLinks);
+        PollingTransport? polled = thread is null ? null : new(thread, events, isForMembers: true);
         IPeerSecurity security = options.Security;
         if (security.IsActive)
         {
@@ -35,11 +36,12 @@ internal sealed class LearnerTransport : IAsyncDisposable
             {
                 AcceptHandshake = (socket, _, stopping) => LimitAsync(limit => security.AcceptAsync(socket, limit), stopping),
                 ConnectHandshake = (dialed, stopping) => LimitAsync(limit => security.ConnectAsync(dialed.Socket, dialed.Server, limit), stopping),
+                Successor = polled,
             };
         }
         else
         {
-            _transport = thread is null ? new StreamTransport(events, options.Time) : new PollingTransport(thread, events, isForMembers: true);
+            _transport = polled ?? (ITransport)new StreamTransport(events, options.Time);
         }
     }
 
@@ -77,10 +79,12 @@ internal sealed class LearnerTransport : IAsyncDisposable
     }
 
     /// <summary>Closes the ports and aborts the open connections.</summary>
-    public Task StopAsync()
+    public async Task StopAsync()
     {
         CancelAttempt();
-        return _transport.StopAsync(CancellationToken.None);
+        await _transport.StopAsync(CancellationToken.None);
+        if (_transport is StreamTransport { Successor: { } polled })
+            await polled.StopAsync(CancellationToken.None);
     }
 
     /// <inheritdoc/>

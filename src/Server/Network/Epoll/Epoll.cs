@@ -49,10 +49,13 @@ internal sealed partial class Epoll : IDisposable
     public bool TryWatch(int descriptor, uint interest, int key) => Control(descriptor, interest, key) >= 0;
 
     /// <summary>Stops watching a descriptor that stays open.</summary>
-    public unsafe void Unwatch(int descriptor)
+    public void Unwatch(int descriptor) => Unwatch(_epoll, descriptor);
+
+    /// <summary>Removes a descriptor from any epoll instance of the process.</summary>
+    public static unsafe void Unwatch(int instance, int descriptor)
     {
         byte* change = stackalloc byte[16];
-        _ = epoll_ctl(_epoll, Delete, descriptor, change);
+        _ = epoll_ctl(instance, Delete, descriptor, change);
     }
 
     /// <summary>Waits for events.</summary>

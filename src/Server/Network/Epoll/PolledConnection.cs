@@ -8,12 +8,11 @@ namespace Coordination.Server.Network;
 /// <param name="lingering">Takes over the socket on a graceful close.</param>
 /// <param name="closing">Runs when the connection ends, before its descriptor number can be reused.</param>
 /// <param name="released">Runs when the descriptor is closed. A graceful close delays that.</param>
-internal sealed class PolledConnection(
+internal class PolledConnection(
     int descriptor, IPEndPoint remoteAddress, IConnectionEvents events, LingeringClose lingering, Action<int> closing, Action released)
     : ClientConnection(remoteAddress)
 {
     private bool _waitsForBytes;
-    private bool _isClosed;
 
     /// <summary>
     /// Whether the socket is known to be empty: the last read did not fill its buffer, and epoll has reported nothing since. Skipping reads
@@ -25,10 +24,27 @@ internal sealed class PolledConnection(
     /// <summary>Whether epoll has reported a hang-up. Reading must then continue until a read returns no bytes.</summary>
     private bool _mayHaveEnded;
 
+    protected int Descriptor => descriptor;
+
+    protected bool IsClosed { get; private set; }
+
+    /// <summary>Adds the input that a handshake has read ahead. Call it once, before the first read.</summary>
+    public virtual void Preload(ReadOnlySpan<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            Span<byte> space = GetReceiveSpace();
+            int count = Math.Min(space.Length, bytes.Length);
+            bytes[..count].CopyTo(space);
+            MarkReceived(count);
+            bytes = bytes[count..];
+        }
+    }
+
     /// <inheritdoc/>
     public override bool TrySetLowWaterMark(int bytes)
     {
-        if (!_isClosed)
+        if (!IsClosed)
             TcpSocket.SetLowWaterMark(descriptor, bytes);
         return true;
     }
@@ -55,22 +71,19 @@ internal sealed class PolledConnection(
     /// <inheritdoc/>
     public override bool Read()
     {
-        if (_isClosed || HasEnded)
+        if (IsClosed || HasEnded)
             return false;
         if (_isDrained)
             return WaitForBytes();
 
-        Span<byte> space = GetReceiveSpace();
-        int count = TcpSocket.Receive(descriptor, space);
+        int count = Receive(out int capacity);
         if (count == TcpSocket.WouldBlock)
             return WaitForBytes();
 
         _waitsForBytes = false;
         if (count <= 0)
             HasEnded = true;
-        else
-            MarkReceived(count);
-        _isDrained = count > 0 && count < space.Length && !_mayHaveEnded;
+        _isDrained = count > 0 && count < capacity && !_mayHaveEnded;
         return true;
     }
 
@@ -84,10 +97,10 @@ internal sealed class PolledConnection(
     /// <inheritdoc/>
     public override void Send(FrameBuffer output)
     {
-        ReadOnlySpan<byte> bytes = output.WrittenSpan;
-        while (!_isClosed && !bytes.IsEmpty)
+        ReadOnlyMemory<byte> bytes = output.WrittenMemory;
+        while (!IsClosed && !bytes.IsEmpty)
         {
-            int count = TcpSocket.Send(descriptor, bytes);
+            int count = Transmit(bytes);
             if (count >= 0)
             {
                 bytes = bytes[count..];
@@ -97,7 +110,7 @@ internal sealed class PolledConnection(
 
             // After a send error, the unsent bytes are dropped. The next read reports the failure.
             if (count == TcpSocket.WouldBlock)
-                KeepUnsent(bytes);
+                KeepUnsent(bytes.Span);
             break;
         }
 
@@ -117,6 +130,27 @@ internal sealed class PolledConnection(
     /// <inheritdoc/>
     public override void Abort() => End(TcpSocket.Reset);
 
+    /// <summary>Reads the socket once, and appends to <see cref="ClientConnection.Received"/>.</summary>
+    /// <param name="capacity">The number of bytes that were requested from the socket.</param>
+    /// <returns>The result of <see cref="TcpSocket.Receive"/>.</returns>
+    protected virtual int Receive(out int capacity)
+    {
+        Span<byte> space = GetReceiveSpace();
+        capacity = space.Length;
+        int count = TcpSocket.Receive(descriptor, space);
+        if (count > 0)
+            MarkReceived(count);
+        return count;
+    }
+
+    /// <summary>Writes to the socket once. Unless it fails, the next call starts with the bytes that remain.</summary>
+    /// <returns>The number of bytes that are completely sent, <see cref="TcpSocket.WouldBlock"/>, or another negative number on failure.</returns>
+    protected virtual int Transmit(ReadOnlyMemory<byte> bytes) => TcpSocket.Send(descriptor, bytes.Span);
+
+    protected virtual void OnClosed()
+    {
+    }
+
     private void End(Action<int> close)
     {
         if (!TryEnd())
@@ -128,12 +162,13 @@ internal sealed class PolledConnection(
 
     private bool TryEnd()
     {
-        if (_isClosed)
+        if (IsClosed)
             return false;
 
-        _isClosed = true;
+        IsClosed = true;
         ReleaseReceived();
         ReleaseUnsent();
+        OnClosed();
         closing(descriptor);
         return true;
     }
@@ -149,7 +184,7 @@ internal sealed class PolledConnection(
     {
         while (Unsent > 0)
         {
-            int count = TcpSocket.Send(descriptor, UnsentBytes);
+            int count = Transmit(UnsentBytes);
             if (count == TcpSocket.WouldBlock)
             {
                 TrimUnsent();

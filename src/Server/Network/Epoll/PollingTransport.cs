@@ -1,11 +1,15 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Coordination.Protocol;
 using Coordination.Server.Configuration;
 
 namespace Coordination.Server.Network;
 
-/// <summary>Carries plain-text connections on a <see cref="PollingThread"/>. Linux only.</summary>
+/// <summary>
+/// Carries connections on a <see cref="PollingThread"/>. Linux only. A connection that needs a handshake starts on a
+/// <see cref="StreamTransport"/>, which passes it to <see cref="TakeOver"/>.
+/// </summary>
 internal sealed class PollingTransport : ITransport
 {
     /// <summary>Milliseconds before accepting resumes after the process has run out of descriptors.</summary>
@@ -14,6 +18,7 @@ internal sealed class PollingTransport : ITransport
     /// <summary>Bounds the accepts per event, so that established connections are served in between.</summary>
     private const int MaxAcceptsPerEvent = 64;
 
+    private const string NoDescriptors = "the process is out of file descriptors";
     private const string CannotWatch = "epoll cannot watch another socket; check fs.epoll.max_user_watches and free memory";
 
     private readonly PollingThread _thread;
@@ -52,7 +57,7 @@ internal sealed class PollingTransport : ITransport
         int descriptor = TcpSocket.Detach(dialed.Socket);
         if (descriptor < 0)
         {
-            failed("the process is out of file descriptors");
+            failed(NoDescriptors);
             return;
         }
 
@@ -62,6 +67,42 @@ internal sealed class PollingTransport : ITransport
                 TcpSocket.Reset(descriptor);
             else if (TryWatch(descriptor, dialed.Remote, static () => { }) is { } connection)
                 opened(connection);
+            else
+                failed(CannotWatch);
+        });
+    }
+
+    /// <summary>Takes ownership of a connection whose handshake has succeeded. Safe to call from any thread.</summary>
+    /// <param name="socket">The socket, which must have no pending operation. The object is disposed, and the connection stays open.</param>
+    /// <param name="opened">Receives the connection.</param>
+    /// <param name="failed">Receives the reason why the connection was closed instead.</param>
+    /// <param name="released">Runs when the descriptor is closed.</param>
+    /// <exception cref="IOException">The process is out of descriptors. After any exception, the caller still owns the stream.</exception>
+    public void TakeOver(
+        Socket socket, SecuredStream secured, IPEndPoint remote, Action<ClientConnection> opened, Action<string> failed, Action released)
+    {
+        var peer = secured.Stream as PeerStream;
+        byte[] readAhead = peer?.Buffered.ToArray() ?? [];
+
+        // The cast fails for any other kind of stream, so that an encrypted connection can never continue as plain text.
+        Stream stream = peer?.Inner ?? secured.Stream;
+        TlsStream? tls = stream is NetworkStream ? null : (TlsStream)stream;
+        socket.Blocking = false;
+        RuntimeEpoll.Remove(socket);
+        int descriptor = TcpSocket.Detach(socket);
+        if (descriptor < 0)
+            throw new IOException(NoDescriptors);
+
+        tls?.Detach();
+        _thread.Run(() =>
+        {
+            PolledConnection connection = tls is null
+                ? new PolledConnection(descriptor, remote, _events, _lingering, _forget, released)
+                : new PolledTlsConnection(descriptor, remote, _events, _lingering, _forget, released, tls, secured.Certificate);
+            if (_isStopped)
+                connection.Abort();
+            else if (TryWatch(descriptor, connection))
+                Announce(connection, readAhead, opened);
             else
                 failed(CannotWatch);
         });
@@ -149,12 +190,28 @@ internal sealed class PollingTransport : ITransport
     private PolledConnection? TryWatch(int descriptor, IPEndPoint remote, Action released)
     {
         PolledConnection connection = new(descriptor, remote, _events, _lingering, _forget, released);
+        return TryWatch(descriptor, connection) ? connection : null;
+    }
+
+    private bool TryWatch(int descriptor, PolledConnection connection)
+    {
         _connections[descriptor] = connection;
         if (_thread.Epoll.TryWatch(descriptor, Epoll.In | Epoll.Out | Epoll.Broken | Epoll.EdgeTriggered, descriptor | _keyFlag))
-            return connection;
+            return true;
 
         connection.Abort();
-        return null;
+        return false;
+    }
+
+    private void Announce(PolledConnection connection, byte[] readAhead, Action<ClientConnection> opened)
+    {
+        connection.Preload(readAhead);
+        bool hasInput = !connection.Received.IsEmpty || connection.HasEnded;
+        opened(connection);
+
+        // Epoll does not report input that the handshake has already taken from the socket.
+        if (hasInput)
+            _events.Readable(connection);
     }
 
     /// <summary>

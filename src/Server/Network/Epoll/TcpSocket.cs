@@ -17,6 +17,7 @@ internal static unsafe partial class TcpSocket
     private const int DiscardedAtOnce = 1 << 20;
     private const int Truncate = 0x20;
     private const int SendingSide = 1;
+    private const int BothSides = 2;
     private const int Interrupted = 4;
     private const int ProcessFilesExhausted = 24;
     private const int SystemFilesExhausted = 23;
@@ -97,6 +98,9 @@ internal static unsafe partial class TcpSocket
     /// <summary>Closes the sending side. The peer can continue to send.</summary>
     public static void EndSending(int descriptor) => _ = shutdown(descriptor, SendingSide);
 
+    /// <summary>Ends the connection and keeps the descriptor open. Epoll reports a hang-up.</summary>
+    public static void EndBothSides(int descriptor) => _ = shutdown(descriptor, BothSides);
+
     /// <summary>Closes the socket. Sent bytes are still delivered, unless unread input makes the kernel reset the connection.</summary>
     public static void Close(int descriptor) => _ = close(descriptor);
 
@@ -117,7 +121,7 @@ internal static unsafe partial class TcpSocket
     public static int Detach(Socket socket)
     {
         using (socket)
-            return fcntl((int)socket.Handle, DuplicateCloseOnExec, 0);
+            return fcntl(socket.SafeHandle, DuplicateCloseOnExec, 0);
     }
 
     private static IPEndPoint EndPointOf(ReadOnlySpan<byte> address)
@@ -143,7 +147,7 @@ internal static unsafe partial class TcpSocket
     private static partial int setsockopt(int descriptor, int level, int option, void* value, int length);
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial int fcntl(int descriptor, int command, int argument);
+    private static partial int fcntl(SafeSocketHandle descriptor, int command, int argument);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int shutdown(int descriptor, int side);

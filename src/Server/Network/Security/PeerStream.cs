@@ -18,6 +18,9 @@ internal sealed class PeerStream(Stream inner, IPEndPoint remote) : Stream
 
     public IPEndPoint Remote => remote;
 
+    /// <summary>The underlying stream, whose input continues after <see cref="Buffered"/>.</summary>
+    public Stream Inner => inner;
+
     public bool IsEncrypted => inner is SslStream;
 
     /// <summary>The peer's validated certificate, or null if it presented none.</summary>

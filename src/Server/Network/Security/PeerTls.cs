@@ -62,7 +62,7 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
 
     private static async Task<PeerStream> HandshakeAsync(Stream network, IPEndPoint remote, Validator validator, Func<SslStream, Task> run)
     {
-        SslStream tls = new(network, leaveInnerStreamOpen: false);
+        TlsStream tls = new(network);
         try
         {
             await run(tls);

@@ -40,6 +40,9 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     public Func<DialedSocket, CancellationToken, Task<SecuredStream>> ConnectHandshake { get; init; } =
         static (dialed, _) => Plain(dialed.Socket);
 
+    /// <summary>The transport that takes over each connection after its handshake, or null. Stop it after this transport.</summary>
+    public PollingTransport? Successor { get; init; }
+
     /// <inheritdoc/>
     public void Listen(Listener listener)
     {
@@ -68,6 +71,8 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         {
             socket.Blocking = true;
             secured = await ConnectHandshake(dialed, _scope.Stopping);
+            if (TryPassOn(socket, secured, dialed.Remote, opened, failed, static () => { }))
+                return;
         }
         catch (Exception e) when (IsConnectionError(e))
         {
@@ -208,17 +213,39 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
 
     private async Task ServeAcceptedAsync(Listener listener, Socket socket, IPEndPoint remote)
     {
+        bool isPassedOn = false;
         try
         {
             SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
+            isPassedOn = TryPassOn(socket, secured, remote, listener.Accepted, events.AcceptFailed, () => listener.Counter.Leave(remote.Address));
+            if (isPassedOn)
+                return;
+
             await using Stream stream = secured.Stream;
             await ServeAsync(new StreamConnection(socket, secured, remote, events), listener.Accepted);
         }
         finally
         {
-            // This resets the connection after a failed handshake. In every other case, the stream has already closed the socket.
+            // This resets the connection after a failed handshake. In every other case, the socket object is already disposed.
             socket.Close(0);
-            listener.Counter.Leave(remote.Address);
+            if (!isPassedOn)
+                listener.Counter.Leave(remote.Address);
+        }
+    }
+
+    /// <summary>Passes a connection to the <see cref="Successor"/>. Returns false if there is none.</summary>
+    private bool TryPassOn(
+        Socket socket, SecuredStream secured, IPEndPoint remote, Action<ClientConnection> opened, Action<string> failed, Action released)
+    {
+        try
+        {
+            Successor?.TakeOver(socket, secured, remote, opened, failed, released);
+            return Successor is not null;
+        }
+        catch
+        {
+            secured.Stream.Dispose();
+            throw;
         }
     }
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Protocol;
 using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network;
@@ -29,7 +30,7 @@ internal sealed class ClientTlsHandshake(
     /// <exception cref="IOException">The handshake failed.</exception>
     public async Task<SecuredStream> AcceptAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
-        SslStream tls = new(new NetworkStream(socket, ownsSocket: true));
+        TlsStream tls = new(new NetworkStream(socket, ownsSocket: true));
         try
         {
             if (await AuthenticateAsync(socket, tls, remote, stopping) && TryReadCertificate(tls, remote, out ClientCertificate? client))

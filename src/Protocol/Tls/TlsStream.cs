@@ -1,0 +1,97 @@
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+
+namespace Coordination.Protocol;
+
+/// <summary>
+/// An <see cref="SslStream"/> that can leave its network stream after the handshake. After <see cref="Detach"/>, it encrypts and decrypts
+/// in memory on the calling thread, and the caller moves the bytes. It then never blocks, and does not need the thread pool.
+/// </summary>
+/// <remarks>A detached stream is not thread-safe. After any exception, it can only be disposed.</remarks>
+/// <param name="network">The stream for the handshake. This object owns it.</param>
+internal sealed class TlsStream(Stream network) : SslStream(new CipherStream(network), leaveInnerStreamOpen: false)
+{
+    /// <summary>Three full records. It bounds the ciphertext that waits for a peer that is not reading.</summary>
+    private const int MaxChunk = 48 << 10;
+
+    /// <summary>An estimate of what encryption adds to a chunk.</summary>
+    private const int ChunkOverhead = 128;
+
+    private ValueTaskAwaiter<int> _arrival;
+    private bool _awaitsArrival;
+    private int _chunk;
+
+    /// <summary>Whether ciphertext is waiting to be sent. Decrypting can produce some too.</summary>
+    public bool HasOutput => !Cipher.Output.IsEmpty;
+
+    private CipherStream Cipher => (CipherStream)InnerStream;
+
+    /// <summary>Disposes the network stream. No read or write may be pending.</summary>
+    public void Detach() => Cipher.Detach();
+
+    /// <summary>Provides received bytes. They must stay unchanged until <see cref="CanDecrypt"/> returns false.</summary>
+    public void Feed(ReadOnlyMemory<byte> ciphertext) => Cipher.Feed(ciphertext);
+
+    /// <summary>Whether <see cref="Decrypt"/> has a result. If not, the stream keeps at most an incomplete record.</summary>
+    public bool CanDecrypt()
+    {
+        // A zero-byte read waits for a complete record, and needs no buffer while the connection is idle.
+        if (!_awaitsArrival)
+            _arrival = ReadAsync(Memory<byte>.Empty).GetAwaiter();
+        _awaitsArrival = true;
+        return !Cipher.NeedsInput;
+    }
+
+    /// <summary>Takes plain text. Call it once each time that <see cref="CanDecrypt"/> returns true.</summary>
+    /// <returns>The number of bytes, or 0 if the peer has ended the TLS session.</returns>
+    /// <exception cref="IOException">The input is not valid TLS.</exception>
+    public int Decrypt(Memory<byte> target)
+    {
+        _awaitsArrival = false;
+        ResultOf(_arrival);
+        return ResultOf(ReadAsync(target).GetAwaiter());
+    }
+
+    /// <summary>Returns the ciphertext to send next, for a chunk at the start of <paramref name="plainText"/>.</summary>
+    /// <param name="plainText">The bytes that <see cref="MarkSent"/> has not reported yet.</param>
+    /// <exception cref="IOException">The TLS session has failed.</exception>
+    public ReadOnlySpan<byte> Encrypt(ReadOnlyMemory<byte> plainText)
+    {
+        if (HasOutput)
+            return Cipher.Output;
+
+        _chunk = Math.Min(plainText.Length, MaxChunk);
+        Cipher.Reserve(_chunk + ChunkOverhead);
+        Complete(WriteAsync(plainText[.._chunk]).GetAwaiter());
+        return Cipher.Output;
+    }
+
+    /// <summary>Records that <paramref name="count"/> bytes of the result of <see cref="Encrypt"/> were sent.</summary>
+    /// <returns>The length of the chunk's plain text if all its ciphertext is now sent, and otherwise 0.</returns>
+    public int MarkSent(int count)
+    {
+        Cipher.TakeOutput(count);
+        int sent = HasOutput ? 0 : _chunk;
+        _chunk -= sent;
+        return sent;
+    }
+
+    /// <summary>Ends the TLS session, and returns the close_notify alert to send.</summary>
+    public ReadOnlySpan<byte> EncryptClose()
+    {
+        Complete(new ValueTask(ShutdownAsync()).GetAwaiter());
+        return Cipher.Output;
+    }
+
+    private static int ResultOf(ValueTaskAwaiter<int> read) => read.IsCompleted ? read.GetResult() : throw Renegotiating();
+
+    private static void Complete(ValueTaskAwaiter write)
+    {
+        if (!write.IsCompleted)
+            throw Renegotiating();
+        write.GetResult();
+    }
+
+    // Only a second handshake makes an operation in memory wait. It would wait for input that the calling thread itself must provide.
+    private static IOException Renegotiating() => new("The peer started a TLS renegotiation while data was in flight.");
+}
