@@ -59,6 +59,9 @@ public sealed class DividedNetwork : IAsyncDisposable
     /// <summary>Returns the command prefix that runs a program on a host.</summary>
     public IReadOnlyList<string> CommandPrefixOf(long host) => [Ip, "netns", "exec", Namespace(host)];
 
+    /// <summary>Runs a program on a host, requires exit code 0, and returns its standard output.</summary>
+    public Task<string> RunOnAsync(long host, params string[] command) => ProcessRunner.CheckAsync(Ip, ["netns", "exec", Namespace(host), .. command]);
+
     /// <summary>Disconnects a host from all other hosts and from this machine.</summary>
     public Task CutOffAsync(long host) => RunAsync(Ip, "link", "set", Port(host), "nomaster");
 

@@ -149,6 +149,7 @@ internal sealed class Member : IAsyncDisposable
         {
             ConnectLimit = _tick * (_options.ConnectLimit > 0 ? _options.ConnectLimit : _options.InitLimit),
             KeepAlive = _options.ElectionKeepAlive,
+            Resolver = _elections.Resolver,
             Gate = _gate,
             Security = _security,
             Time = _time,
@@ -281,7 +282,6 @@ internal sealed class Member : IAsyncDisposable
         ConnectTimeout = _options.ElectionConnectTimeout,
         HandshakeTimeout = _options.ElectionHandshakeTimeout ?? (_tick * _options.SyncLimit),
         BindAttempts = _options.ElectionBindAttempts,
-        KeepAlive = _options.ElectionKeepAlive,
         Gate = _gate,
         Security = _security,
     };

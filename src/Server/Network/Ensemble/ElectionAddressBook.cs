@@ -1,13 +1,8 @@
-using System.Net;
-using System.Net.Sockets;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Network.Ensemble;
 
-/// <summary>
-/// The election addresses of the members. Immutable. Host names are resolved again for every connection attempt, so that a member is still
-/// found after its IP address changes (ZOOKEEPER-4220).
-/// </summary>
+/// <summary>The election addresses of the members. Immutable.</summary>
 internal sealed class ElectionAddressBook(QuorumConfiguration? committed = null, QuorumConfiguration? lastSeen = null)
 {
     private const int MaxAddresses = 16;
@@ -23,20 +18,7 @@ internal sealed class ElectionAddressBook(QuorumConfiguration? committed = null,
     public HostPort? Own(long myId) => AddressesIn(committed, myId).Concat(AddressesIn(lastSeen, myId))
         .Where(static address => !address.IsWildcard && address.Port > 0).Select(static address => (HostPort?)address).FirstOrDefault();
 
-    public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
-    {
-        if (IPAddress.TryParse(host, out IPAddress? address))
-            return [address];
-
-        try
-        {
-            return [.. (await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false)).Take(MaxAddresses)];
-        }
-        catch (Exception e) when (e is SocketException or ArgumentException)
-        {
-            return [];
-        }
-    }
+    public IEnumerable<string> HostsOf(long server) => Find(server, advertised: null).Select(static address => address.Host);
 
     private static IEnumerable<long> MembersOf(QuorumConfiguration? configuration) => configuration?.Members.Select(static member => member.Id) ?? [];
 

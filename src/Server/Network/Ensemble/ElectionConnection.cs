@@ -10,11 +10,16 @@ internal sealed class ElectionConnection(long number, PeerStream stream) : IDisp
     private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+    private long _heardAt;
+
     /// <summary>Identifies the connection to <see cref="ElectionLinks"/>.</summary>
     public long Number => number;
 
     /// <summary>The peer's server id, or null until the connection is in use.</summary>
     public long? Server { get; set; }
+
+    /// <summary>The timestamp of the peer's last notification or, before the first one, of the handshake.</summary>
+    public long HeardAt { get => Volatile.Read(ref _heardAt); set => Volatile.Write(ref _heardAt, value); }
 
     public PeerStream Stream => stream;
 

@@ -132,7 +132,8 @@ internal sealed class ElectionLinks(long myId)
         Forget(server, link);
     }
 
-    public void Lost(long server, long connection)
+    /// <param name="wasBrief">Whether the connection closed soon after it was opened.</param>
+    public void Lost(long server, long connection, bool wasBrief = false)
     {
         if (!_links.TryGetValue(server, out Link? link) || link.Connection != connection)
             return;
@@ -146,7 +147,11 @@ internal sealed class ElectionLinks(long myId)
 
         // Reconnect to find out whether the peer is down. A peer with a larger id may already be opening a replacement connection, and
         // would close the replacement if this server asked it to connect back now, so wait first. The delay grows with repeated losses.
-        int pause = server < myId && link.Losses == 0 ? 0 : Math.Min(ShortestPause << Math.Min(link.Losses, 16), LongestPause);
+        // Brief connections count even if they carried a message: while a handshake takes longer than the delay, each request to connect
+        // back ends the connection that the previous request produced.
+        link.BriefConnections = wasBrief ? link.BriefConnections + 1 : 0;
+        int losses = Math.Max(link.Losses, link.BriefConnections - 1);
+        int pause = server < myId && losses == 0 ? 0 : Math.Min(ShortestPause << Math.Min(losses, 16), LongestPause);
         link.Losses++;
         if (pause == 0)
             Open(server, link);
@@ -258,6 +263,8 @@ internal sealed class ElectionLinks(long myId)
         public bool WantsHeartbeats { get; set; }
 
         public int Losses { get; set; }
+
+        public int BriefConnections { get; set; }
 
         /// <summary>The number of scheduled calls of <see cref="Reconnect"/>.</summary>
         public int PendingReconnects { get; set; }

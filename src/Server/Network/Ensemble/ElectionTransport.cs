@@ -22,6 +22,17 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     private const int Tcp = 6;
     private const int TcpUserTimeout = 18;
 
+    private const int KeepAliveSeconds = 5;
+
+    /// <summary>A connection that lasts for less than this is brief, and one that is silent for longer is idle.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a vote on an idle connection can go unanswered.</summary>
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Limits the rate of attempts if every DNS answer differs.</summary>
+    private static readonly TimeSpan RedialPause = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _lock = new();
     private readonly ElectionLinks _links = new(options.MyId);
     private readonly ElectionInbox _inbox = new();
@@ -58,13 +69,19 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     {
         _addresses = new ElectionAddressBook(committed, lastSeen);
         options.Security.SetMembers(committed, lastSeen);
-        options.Security.Certificates?.OwnHosts = [.. _addresses.Find(options.MyId, null).Select(static address => address.Host)];
+        options.Security.Certificates?.OwnHosts = [.. _addresses.HostsOf(options.MyId)];
+        options.Resolver.SetHosts(_addresses.Members.Where(id => id != options.MyId).SelectMany(_addresses.HostsOf));
         Apply((links, members) => links.SetMembers(members), _addresses.Members);
     }
 
     /// <summary>Sends a notification once the server is reachable, unless a newer one replaces it. Does not block.</summary>
-    public void Send(long server, in ElectionNotification notification) =>
-        Apply(static (links, message) => links.Send(message.server, message.bytes), (server, bytes: ElectionConnection.Encode(notification)));
+    public void Send(long server, in ElectionNotification notification)
+    {
+        if (notification.State == PeerState.Looking)
+            ExpectAnswer(server);
+        byte[] bytes = ElectionConnection.Encode(options.Observer?.Stamp(notification) ?? notification);
+        Apply(static (links, message) => links.Send(message.server, message.bytes), (server, bytes));
+    }
 
     /// <summary>Resends the last notification as a heartbeat to each connected server that uses heartbeats. Does not block.</summary>
     public void SendHeartbeats()
@@ -100,6 +117,29 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
         _stopping.Dispose();
         _handshakes.Dispose();
+    }
+
+    /// <summary>
+    /// Replaces an idle connection unless the peer sends something soon, because a firewall may have forgotten it. A peer either answers a
+    /// LOOKING vote or sends its own. The new connection repeats the last notifications, so a needless replacement loses nothing.
+    /// </summary>
+    private void ExpectAnswer(long server)
+    {
+        foreach (ElectionConnection connection in _connections.Values.Where(one => one.Server == server))
+        {
+            long heardAt = connection.HeardAt;
+            if (time.GetElapsedTime(heardAt) < SettleTime)
+                continue;
+
+            // The server with the larger id goes first, so that the two do not close each other's replacements.
+            Task timeout = Task.Delay(server < options.MyId ? AnswerTimeout : 2 * AnswerTimeout, time, CancellationToken.None);
+            Run(async () =>
+            {
+                await timeout.WaitAsync(_stopping.Token).ConfigureAwait(false);
+                if (connection.HeardAt == heardAt)
+                    Release(connection);
+            });
+        }
     }
 
     private async Task<Socket> BindAsync(IPEndPoint endpoint, CancellationToken cancellationToken)
@@ -158,10 +198,19 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             remote = socket.RemoteEndPoint;
             Prepare(socket, options);
             connection = Adopt(await options.Security.OpenIncomingAsync(socket, limit.Token).ConfigureAwait(false));
+            if (options.Observer is { } observer && await observer.TryAnswerAsync(connection.Stream, limit.Token).ConfigureAwait(false))
+            {
+                Release(connection);
+                return;
+            }
+
             ElectionGreeting greeting = await connection.ReadGreetingAsync(limit.Token).ConfigureAwait(false);
             await options.Security.AuthenticateVoterAsync(connection.Stream, greeting.ServerId, limit.Token).ConfigureAwait(false);
             if (options.Gate.Blocks(greeting.ServerId))
                 throw new IOException("The peer is blocked by a simulated partition.");
+            options.Observer?.Greeted(greeting.ServerId, connection.Stream.Remote);
+            foreach (string host in _addresses.HostsOf(greeting.ServerId))
+                options.Resolver.HostOf(host).CalledFrom(connection.Stream.Remote.Address);
             Apply(static (links, it) => links.Accepted(it.Number, it.greeting), (connection.Number, greeting));
         }
         catch (Exception e) when (IsOrdinary(e))
@@ -179,16 +228,29 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     private async Task OpenAsync(long server, IReadOnlyList<HostPort>? advertised)
     {
         string reason = "its address is unknown";
-        foreach (HostPort address in options.Gate.Blocks(server) ? [] : _addresses.Find(server, advertised))
+        List<HostAddresses> tried = [];
+        IReadOnlyList<HostPort> addresses = options.Gate.Blocks(server) ? [] : _addresses.Find(server, advertised);
+
+        // Hosts that need a lookup come last.
+        foreach (HostPort address in addresses.OrderBy(one => options.Resolver.HostOf(one.Host).Known.Addresses.Count == 0))
         {
-            foreach (IPAddress ip in await ElectionAddressBook.ResolveAsync(address.Host, _stopping.Token).ConfigureAwait(false))
+            PeerHost host = options.Resolver.HostOf(address.Host);
+            HostAddresses found = await host.FindAsync(_stopping.Token).ConfigureAwait(false);
+            tried.Add(found);
+            if (found.Addresses.Count == 0)
+                reason = found.Failure;
+            foreach (IPAddress ip in found.Addresses)
             {
                 if (_stopping.IsCancellationRequested)
                     return;
 
                 try
                 {
-                    Opened(server, await ConnectAsync(server, new IPEndPoint(ip, address.Port)).ConfigureAwait(false));
+                    ElectionConnection connection = await ConnectAsync(server, new IPEndPoint(ip, address.Port), found).ConfigureAwait(false);
+                    host.Reached(ip);
+                    options.Observer?.Dialed(server, failure: null);
+                    Opened(server, connection);
+                    await RedialIfMovedAsync(server, found, connection).ConfigureAwait(false);
                     return;
                 }
                 catch (Exception e) when (IsOrdinary(e))
@@ -201,7 +263,22 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
 
         events.OpenFailed(server, reason);
+        options.Observer?.Dialed(server, reason);
         Apply(static (links, id) => links.OpenFailed(id), server);
+        await Task.WhenAll(tried.Select(found => RedialIfMovedAsync(server, found, connection: null))).ConfigureAwait(false);
+    }
+
+    /// <summary>Repeats an attempt if its lookup finds other addresses. It does so even after a success: another server may have the old one.</summary>
+    private async Task RedialIfMovedAsync(long server, HostAddresses found, ElectionConnection? connection)
+    {
+        await found.Lookup.WaitAsync(_stopping.Token).ConfigureAwait(false);
+        if (!found.Outdated.IsCompleted)
+            return;
+
+        if (connection?.Server is not null)
+            Release(connection);
+        else
+            await ReconnectLaterAsync(server, RedialPause).ConfigureAwait(false);
     }
 
     private void Opened(long server, ElectionConnection connection)
@@ -227,19 +304,13 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
     }
 
-    private async Task<ElectionConnection> ConnectAsync(long server, IPEndPoint address)
+    private async Task<ElectionConnection> ConnectAsync(long server, IPEndPoint address, HostAddresses found)
     {
-        Socket socket = new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        using TimeLimit connect = Limit(options.ConnectTimeout);
+        Socket socket = await PeerResolver.ConnectAsync(address, found, connect.Token).ConfigureAwait(false);
         ElectionConnection? connection = null;
         try
         {
-            using (TimeLimit connect = Limit(options.ConnectTimeout))
-                await socket.ConnectAsync(address, connect.Token).ConfigureAwait(false);
-
-            // On loopback, a socket can connect to itself if nothing listens on the port.
-            if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
-                throw new SocketException((int)SocketError.ConnectionRefused);
-
             Prepare(socket, options);
             ElectionGreeting greeting = Greeting((IPEndPoint)socket.LocalEndPoint!);
             using TimeLimit limit = Limit(options.HandshakeTimeout);
@@ -334,20 +405,26 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private void Use(long server, ElectionConnection connection)
     {
+        connection.HeardAt = time.GetTimestamp();
+
         // Set the server id first, so that a concurrent partition is noticed either by CutBlocked or by the check below.
         connection.Server = server;
         if (options.Gate.Blocks(server))
             Release(connection);
+        options.Observer?.Connected(server, connection.Stream);
         Run(() => ReadAsync(server, connection));
         Run(() => WriteAsync(server, connection));
     }
 
     private async Task ReadAsync(long server, ElectionConnection connection)
     {
+        long openedAt = TimeProvider.System.GetTimestamp();
         try
         {
             while (await connection.ReadAsync(_stopping.Token).ConfigureAwait(false) is { } notification)
             {
+                connection.HeardAt = time.GetTimestamp();
+                options.Observer?.Received(server, connection.Stream, notification);
                 lock (_lock)
                     _links.Received(server, notification.HeartbeatTimeout > 0);
                 if (_inbox.Put(server, notification))
@@ -362,7 +439,9 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         finally
         {
             Release(connection);
-            Apply(static (links, it) => links.Lost(it.server, it.Number), (server, connection.Number));
+            options.Observer?.Closed(server, connection.Stream);
+            bool wasBrief = TimeProvider.System.GetElapsedTime(openedAt) < SettleTime;
+            Apply(static (links, it) => links.Lost(it.server, it.Number, it.wasBrief), (server, connection.Number, wasBrief));
         }
     }
 
@@ -397,8 +476,18 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     internal static void Prepare(Socket socket, ElectionTransportOptions options)
     {
         socket.NoDelay = true;
-        if (options.KeepAlive)
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+
+        // Election connections are idle between elections. Keep-alive packets stop a firewall from forgetting them.
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+        }
+        catch (SocketException)
+        {
+            // A system without these options uses its own intervals.
+        }
 
         // Without TCP_USER_TIMEOUT, TCP retransmits for 15 minutes with growing delays, and recovers late after a partition heals.
         if (OperatingSystem.IsLinux())

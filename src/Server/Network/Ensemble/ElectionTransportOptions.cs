@@ -1,3 +1,5 @@
+using Coordination.Server.Network.PeerChecks;
+
 namespace Coordination.Server.Network.Ensemble;
 
 internal sealed record ElectionTransportOptions
@@ -15,8 +17,10 @@ internal sealed record ElectionTransportOptions
 
     public TimeSpan BindPause { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether TCP keep-alive is on (<c>tcpKeepAlive</c>).</summary>
-    public bool KeepAlive { get; init; }
+    /// <summary>The last good addresses of the other members.</summary>
+    public PeerResolver Resolver { get; init; } = new();
+
+    public IElectionObserver? Observer { get; init; }
 
     /// <summary>The TLS and SASL handshakes.</summary>
     public PeerSecurity Security { get; init; } = PeerSecurity.None;

@@ -5,13 +5,15 @@ using Coordination.Protocol;
 namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>
-/// One attempt to connect to a leader or an observer master. It runs on its own thread, because name resolution blocks and the epoll
-/// transport must not depend on the thread pool.
+/// One attempt to connect to a leader or an observer master. It runs on its own thread, because the epoll transport must not
+/// depend on the thread pool.
 /// </summary>
 internal sealed class LeaderDialer
 {
     /// <summary>How often a pending connect checks for cancellation.</summary>
     private const int PollMicroseconds = 50_000;
+
+    private static readonly TimeSpan LookupPoll = TimeSpan.FromMilliseconds(10);
 
     private readonly object _gate = new();
     private readonly long _start;
@@ -23,6 +25,7 @@ internal sealed class LeaderDialer
     private readonly TimeSpan _timePerAddress;
     private readonly IEnumerator<IPEndPoint> _candidates;
     private string _failure = "its address is unknown";
+    private HostAddresses? _found;
     private volatile bool _isCanceled;
 
     /// <summary>Starts the attempt. Unless the attempt is canceled, its result is reported to <paramref name="events"/>.</summary>
@@ -89,7 +92,7 @@ internal sealed class LeaderDialer
     /// <summary>Lists the addresses to try. Host names are resolved again for each retry, in case a server has moved.</summary>
     private IEnumerable<IPEndPoint> Candidates(IReadOnlyList<HostPort> addresses)
     {
-        for (int i = 0; i < _options.Tries && (i == 0 || Pause()); i++)
+        for (int i = 0; i < _options.Tries && (i == 0 || Pause(_options.Pause)); i++)
         {
             if (_options.Gate.Blocks(_server))
             {
@@ -99,35 +102,40 @@ internal sealed class LeaderDialer
 
             foreach (HostPort address in addresses)
             {
-                foreach (IPAddress ip in Resolve(address.Host))
+                foreach (IPAddress ip in Resolve(address))
                     yield return new IPEndPoint(ip, address.Port);
             }
         }
     }
 
     /// <returns>False if the attempt was canceled or its time limit has passed.</returns>
-    private bool Pause()
+    private bool Pause(TimeSpan duration)
     {
         lock (_gate)
         {
             if (!_isCanceled)
-                Monitor.Wait(_gate, _options.Pause);
+                Monitor.Wait(_gate, duration);
             return !_isCanceled && HasTime;
         }
     }
 
-    private IPAddress[] Resolve(string host)
+    private IReadOnlyList<IPAddress> Resolve(HostPort address)
     {
-        try
+        if (address.IsWildcard)
         {
-            return Dns.GetHostAddresses(host);
-        }
-        catch (Exception e) when (e is SocketException or ArgumentException)
-        {
-            // Dns throws ArgumentException for a wildcard address, which a member list can contain.
-            _failure = $"{host}: {e.Message}";
+            _failure = $"{address.Host}: a wildcard address cannot be dialed";
             return [];
         }
+
+        PeerHost host = _options.Resolver.HostOf(address.Host);
+        _found = host.Refresh();
+        while (_found is { Addresses.Count: 0, Lookup.IsCompleted: false } && Pause(LookupPoll))
+            _found = host.Known;
+
+        _found = host.Known;
+        if (_found.Addresses.Count == 0)
+            _failure = _found.Failure;
+        return _found.Addresses;
     }
 
     /// <summary>
@@ -169,7 +177,8 @@ internal sealed class LeaderDialer
         // writable.
         while (!socket.Poll(PollMicroseconds, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError))
         {
-            if (_isCanceled || !HasTime || _options.Time.GetElapsedTime(start) >= _timePerAddress)
+            bool hasMoved = _found is { Outdated.IsCompleted: true };
+            if (_isCanceled || hasMoved || !HasTime || _options.Time.GetElapsedTime(start) >= _timePerAddress)
                 throw new SocketException((int)SocketError.TimedOut);
         }
 

@@ -26,6 +26,9 @@ internal sealed record LearnerTransportOptions
     /// </summary>
     public int MaxLinks { get; init; } = 512;
 
+    /// <summary>The last good addresses of the other members.</summary>
+    public PeerResolver Resolver { get; init; } = new();
+
     /// <summary>The simulated partitions.</summary>
     public LinkGate Gate { get; init; } = new();
 

@@ -20,7 +20,10 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
     {
         _log = log;
         _transport = new ElectionTransport(options, this, time);
+        Resolver = options.Resolver;
     }
+
+    public PeerResolver Resolver { get; }
 
     /// <summary>Connects the election transport to the event loop, which need not be running yet.</summary>
     /// <param name="lastSeen">A newer configuration that is not known to be committed, or null.</param>

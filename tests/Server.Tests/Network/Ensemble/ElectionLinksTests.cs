@@ -233,6 +233,22 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
+    public void Requests_to_connect_back_slow_down_while_connections_are_brief()
+    {
+        List<long> pauses = [];
+        for (int i = 1; i <= 5; i++)
+        {
+            _links.Accepted(i, From(8));
+            _links.Received(8);
+            Take();
+            _links.Lost(8, i, wasBrief: i < 5);
+            pauses.Add(Assert.Single(Take()).Number);
+        }
+
+        Assert.Equal([20, 40, 80, 160, 20], pauses);
+    }
+
+    [Fact]
     public void Election_connections_from_non_members_are_accepted_up_to_a_limit()
     {
         for (int i = 0; i < ElectionLinks.MaxUnknownPeers; i++)

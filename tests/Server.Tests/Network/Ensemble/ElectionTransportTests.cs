@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
@@ -213,6 +214,65 @@ public sealed class ElectionTransportTests
         byte[] milliseconds = new byte[4];
         Assert.Equal(4, socket.GetRawSocketOption(6, 18, milliseconds));
         Assert.Equal(3000, BitConverter.ToInt32(milliseconds));
+    }
+
+    [Fact]
+    public void Socket_sends_keep_alive_packets_by_default()
+    {
+        LinuxOnly.Require();
+        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        ElectionTransport.Prepare(socket, new ElectionTransportOptions { MyId = 1 });
+        Assert.Equal(1, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        Assert.Equal(5, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+    }
+
+    [Fact]
+    public async Task Idle_connection_is_replaced_when_a_vote_gets_no_answer()
+    {
+        await using var server = new ElectingServer(3);
+        await server.ListenAsync();
+        using Socket peer = Listener();
+        server.Begin(Configuration((1, PortOf(peer)), (3, server.Port)));
+        using Socket forgotten = await peer.AcceptAsync().WaitAsync(Hang.Limit);
+        await ReadAsync(forgotten, Greeting(3, server.Port).Length);
+        await ReadNotificationAsync(forgotten);
+
+        server.Time.Advance(TimeSpan.FromSeconds(3));
+        server.Begin(Configuration((1, PortOf(peer)), (3, server.Port)));
+        await Eventually.HoldsAsync(async () => (await ReadNotificationAsync(forgotten)).Round == 2, static () => "No new vote.");
+        server.Time.Advance(TimeSpan.FromMilliseconds(500));
+
+        using Socket replacement = await peer.AcceptAsync().WaitAsync(Hang.Limit);
+        await ReadAsync(replacement, Greeting(3, server.Port).Length);
+        Assert.Equal(2, (await ReadNotificationAsync(replacement)).Round);
+    }
+
+    [Fact]
+    public async Task Last_good_address_is_dialed_during_a_lookup_and_left_if_the_host_has_moved()
+    {
+        // Only Linux has more than one IPv4 loopback address by default.
+        LinuxOnly.Require();
+        IPAddress next = IPAddress.Parse("127.0.0.2");
+        using Socket old = Listener();
+        using TcpListener moved = new(next, PortOf(old));
+        moved.Start();
+        using BlockingCollection<IPAddress> answers = [IPAddress.Loopback];
+        PeerResolver resolver = new(_ => answers.TryTake(out IPAddress? answer, Hang.Limit) ? [answer] : []);
+        resolver.SetHosts(["zk1.test"]);
+        await resolver.HostOf("zk1.test").Known.Lookup.WaitAsync(Hang.Limit);
+
+        await using var server = new ElectingServer(3, new() { MyId = 3, Resolver = resolver });
+        await server.ListenAsync();
+        server.Begin(QuorumConfiguration.Parse($"server.1=zk1.test:2:{PortOf(old)}\nserver.3=127.0.0.1:2:{server.Port}"));
+        using Socket first = await old.AcceptAsync().WaitAsync(Hang.Limit);
+        byte[] greeting = Greeting(3, server.Port);
+        Assert.Equal(greeting, await ReadAsync(first, greeting.Length));
+
+        answers.Add(next);
+        answers.CompleteAdding();
+        using Socket second = await moved.AcceptSocketAsync().WaitAsync(Hang.Limit);
+        Assert.Equal(greeting, await ReadAsync(second, greeting.Length));
+        await ReadToEndAsync(first);
     }
 
     private static QuorumConfiguration Configuration(params (long Id, int Port)[] members) => Servers.ConfigurationOf(members);

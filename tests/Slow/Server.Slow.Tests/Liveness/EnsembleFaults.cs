@@ -70,6 +70,19 @@ internal static class EnsembleFaults
         }
     }
 
+    /// <summary>Kills the leader, and requires that each other member accepts a write within 5 s.</summary>
+    public static async Task RequireFailoverAsync(this ProcessEnsemble ensemble, string situation)
+    {
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        long start = Stopwatch.GetTimestamp();
+        await leader.KillAsync();
+        Task writes = Task.WhenAll(ensemble.Members.Where(static member => member.IsRunning).Select(ensemble.WriteAsync));
+        await writes.WaitAsync(TimeSpan.FromSeconds(5), Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.True(writes.IsCompleted, $"No service within 5 s of losing the leader.\n{ensemble}");
+        await writes;
+        TestReport.Line($"Failover when {situation}: {Stopwatch.GetElapsedTime(start).TotalMilliseconds:F0} ms");
+    }
+
     public static Task LogsAsync(this MemberProcess member, string text) =>
         Eventually.HoldsAsync(() => member.HasLogged(text), RecoveryTimeout, member.ToString, Cancellation);
 

@@ -1,0 +1,85 @@
+using Coordination.Testing;
+
+namespace Coordination.Server.Slow.Tests.Liveness;
+
+/// <summary>Tests that an election does not depend on DNS, but still follows it.</summary>
+[Collection(nameof(Exclusive))]
+public sealed class DnsFailoverTests : IDisposable
+{
+    private readonly FakeDns _dns = new();
+
+    public void Dispose() => _dns.Dispose();
+
+    [Theory]
+    [InlineData(FakeDns.Refuses)]
+    [InlineData(FakeDns.Hangs)]
+    public async Task Leader_is_replaced_while_DNS_is_down(string fault)
+    {
+        await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
+        await using ProcessEnsemble ensemble = await CreateAsync(network);
+        Answer(network.AddressOf);
+        ensemble.StartAll();
+        await ensemble.ServesAsync(Cancellation);
+
+        Answer(_ => fault);
+        await ensemble.RequireFailoverAsync($"DNS {fault}");
+    }
+
+    [Theory]
+    [InlineData(FakeDns.Refuses)]
+    [InlineData(FakeDns.Hangs)]
+    public async Task Member_whose_name_has_never_resolved_is_reached_at_the_address_that_it_dialed_from(string fault)
+    {
+        await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
+        await using ProcessEnsemble ensemble = await CreateAsync(network);
+
+        // Server 2 either leads at first or wins the next election.
+        Answer(id => id == 2 ? fault : network.AddressOf(id));
+        ensemble.StartAll();
+        await ensemble.RequireFailoverAsync($"DNS {fault} for one member from the start");
+    }
+
+    [Fact]
+    public async Task Changed_address_is_used_although_the_old_one_drops_packets()
+    {
+        await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
+        await using ProcessEnsemble ensemble = await CreateAsync(network);
+        await ChangeSecondAddressesAsync("add", ensemble.Members);
+        Answer(id => network.AddressOf(10 + id));
+        ensemble.StartAll();
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+
+        await ChangeSecondAddressesAsync("del", ensemble.Members.Where(member => member != leader));
+        Answer(network.AddressOf);
+        await ensemble.RequireFailoverAsync("the followers' addresses have changed");
+
+        Task ChangeSecondAddressesAsync(string verb, IEnumerable<MemberProcess> members) => Task.WhenAll(members.Select(
+            member => network.RunOnAsync(member.Id, Peers.IpTool, "addr", verb, $"{network.AddressOf(10 + member.Id)}/24", "dev", "eth0")));
+    }
+
+    private void Answer(Func<long, string> answer)
+    {
+        for (long id = 1; id <= 3; id++)
+            _dns.Set($"zk{id}.test", answer(id));
+    }
+
+    private async Task<ProcessEnsemble> CreateAsync(DividedNetwork network)
+    {
+        var ensemble = ProcessEnsemble.Create(new()
+        {
+            Network = network,
+            Environment = await _dns.BuildAsync(),
+            Configuration = new Dictionary<string, string> { ["quorumListenOnAllIPs"] = "true" },
+        });
+        foreach (MemberProcess member in ensemble.Members)
+        {
+            member.WriteConfiguration();
+            string text = await File.ReadAllTextAsync(member.ConfigurationFile, Cancellation);
+            foreach (MemberProcess named in ensemble.Members)
+                text = text.Replace($"={named.Host}:", $"=zk{named.Id}.test:", StringComparison.Ordinal);
+            await File.WriteAllTextAsync(member.ConfigurationFile, text, Cancellation);
+        }
+
+        return ensemble;
+    }
+}
