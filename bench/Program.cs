@@ -11,20 +11,24 @@ using Coordination.Bench.Etcd;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
+using Coordination.Bench.Tls;
 
 var fsync = new Argument<bool>("fsync") { Description = "Whether writes are logged and fsynced." };
 var port = new Argument<int>("port");
 var directory = new Argument<string>("directory") { Description = "The directory for the log." };
-var stubServer = new Command("stub-server", "Run one stub server. Used by the other commands.") { fsync, port, directory };
+var tlsPort = new Argument<int>("tls-port") { DefaultValueFactory = _ => 0 };
+var certificate = new Argument<string?>("certificate") { DefaultValueFactory = _ => null };
+var stubServer = new Command("stub-server", "Run one stub server. Used by the other commands.") { fsync, port, directory, tlsPort, certificate };
 stubServer.Hidden = true;
 stubServer.SetAction(arguments =>
 {
     using var log = new StubLog(arguments.GetValue(directory)!);
-    new EpollStub(log, arguments.GetValue(fsync)).Run(arguments.GetValue(port));
+    new EpollStub(log, arguments.GetValue(fsync)).Run(arguments.GetValue(port), arguments.GetValue(tlsPort), arguments.GetValue(certificate));
 });
 
 var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks page explains the method.")
 {
+    TlsCommand.Create(),
     StandaloneCommand.Create(),
     EnsembleCommand.Create(),
     EtcdCommand.Create(),

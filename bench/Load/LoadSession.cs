@@ -47,7 +47,7 @@ internal sealed class LoadSession : IDisposable
     {
         var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 10_000 };
         socket.Connect(server);
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        Stream stream = new DirectStream(socket, ownsSocket: true);
         if (tls is not null)
         {
             var secure = new SslStream(stream);

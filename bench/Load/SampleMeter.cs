@@ -12,17 +12,20 @@ internal sealed class SampleMeter(LoadTarget target)
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
 
-    public Sample Finish(LatencyHistogram latency)
+    public Sample Finish(LatencyHistogram latency) => Finish(latency.Count) with { P50 = latency.Percentile(0.5), P99 = latency.Percentile(0.99) };
+
+    /// <summary>Returns a sample without latencies.</summary>
+    public Sample Finish(long operations)
     {
         (double seconds, TimeSpan generator) = (Elapsed.TotalSeconds, Environment.CpuUsage.TotalTime - _generatorBefore);
         ProcessUsage servers = target.Usage();
         return new Sample
         {
-            Operations = latency.Count,
+            Operations = operations,
             Seconds = seconds,
-            P50 = latency.Percentile(0.50),
-            P99 = latency.Percentile(0.99),
-            ServerCpu = (servers.CpuSeconds - _serversBefore.CpuSeconds) * 1e6 / latency.Count,
+            P50 = double.NaN,
+            P99 = double.NaN,
+            ServerCpu = (servers.CpuSeconds - _serversBefore.CpuSeconds) * 1e6 / operations,
             GeneratorLoad = generator.TotalSeconds / seconds,
             ResidentBytes = servers.ResidentBytes,
         };

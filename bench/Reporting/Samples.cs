@@ -33,5 +33,14 @@ internal sealed class Samples
 
     public double GeneratorLoad => Median(sample => sample.GeneratorLoad);
 
+    /// <summary>The median throughput, followed by the lowest and the highest.</summary>
+    public string RateWithRange => _all.Count == 0
+        ? ""
+        : $"{Table.Rounded(PerSecond)} ({Table.Rounded(_all.Min(sample => sample.PerSecond))} to {Table.Rounded(_all.Max(sample => sample.PerSecond))})";
+
+    /// <summary>The median ratio of samples from the same run, in which a drift of the machine's speed cancels out.</summary>
+    public double RatioTo(Samples other, Func<Sample, double> metricOf) =>
+        Trials.MedianOf(_all.Zip(other._all, (own, theirs) => metricOf(own) / metricOf(theirs)));
+
     private double Median(Func<Sample, double> metricOf) => Trials.MedianOf(_all.Select(metricOf));
 }

@@ -59,7 +59,15 @@ internal sealed class Table(string title, params string[] columns)
         _ => value.ToString("0.00", CultureInfo.InvariantCulture),
     };
 
+    /// <summary>Formats a measurement with two significant digits, because further digits are noise.</summary>
+    public static string Rounded(double value)
+    {
+        double rounded = double.Parse(value.ToString("E1", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+        string format = rounded switch { 0 or >= 10 => "#,0", >= 1 => "0.0", >= 0.1 => "0.00", _ => "0.00#" };
+        return rounded.ToString(format, CultureInfo.InvariantCulture);
+    }
+
     public static string Percent(double share) => share.ToString("0%", CultureInfo.InvariantCulture);
 
-    public static string Ratio(double value) => value.ToString("0.00", CultureInfo.InvariantCulture) + "x";
+    public static string Ratio(double value) => double.IsNaN(value) ? "" : Rounded(value) + "x";
 }

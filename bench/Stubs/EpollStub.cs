@@ -1,7 +1,8 @@
-using System.Buffers;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography.X509Certificates;
 using Coordination.Bench.Native;
 
 namespace Coordination.Bench.Stubs;
@@ -10,17 +11,18 @@ namespace Coordination.Bench.Stubs;
 internal sealed unsafe class EpollStub(StubLog log, bool fsyncs)
 {
     private const long ListenerTag = -1;
+    private const long TlsListenerTag = -2;
     private readonly Epoll _epoll = new();
-    private readonly Dictionary<long, Link> _links = [];
+    private readonly Dictionary<long, ReceivingLink> _links = [];
 
-    public void Run(int port)
+    /// <param name="certificateFile">A PEM file with a certificate and its key, to serve TLS on <paramref name="tlsPort"/> too.</param>
+    public void Run(int port, int tlsPort, string? certificateFile)
     {
         var loop = new StubLoop(log, fsyncs);
-        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, port));
-        listener.Listen(4096);
+        using X509Certificate2? certificate = certificateFile is null ? null : X509Certificate2.CreateFromPemFile(certificateFile);
+        using Socket? tlsListener = certificate is null ? null : Listen(tlsPort, TlsListenerTag);
+        using Socket listener = Listen(port, ListenerTag);
         listener.Blocking = false;
-        _epoll.Watch((int)listener.Handle, ListenerTag);
         Span<long> ready = stackalloc long[256];
         while (true)
         {
@@ -29,12 +31,32 @@ internal sealed unsafe class EpollStub(StubLog log, bool fsyncs)
             {
                 if (ready[i] == ListenerTag)
                     Accept(listener);
+                else if (ready[i] == TlsListenerTag)
+                    AddTlsLink(tlsListener!.Accept(), new() { ServerCertificate = certificate }, loop);
                 else if (!_links[ready[i]].Receive(loop))
                     Drop(ready[i]);
             }
 
             loop.EndIteration();
         }
+    }
+
+    private Socket Listen(int port, long tag)
+    {
+        var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, port));
+        listener.Listen(4096);
+        _epoll.Watch((int)listener.Handle, tag);
+        return listener;
+    }
+
+    private void AddTlsLink(Socket socket, SslServerAuthenticationOptions options, StubLoop loop)
+    {
+        _links[socket.Handle] = new TlsStubLink(socket, options);
+        _epoll.Watch((int)socket.Handle, socket.Handle);
+
+        // The session request can arrive with the end of the handshake, and epoll would then not report it.
+        _links[socket.Handle].Receive(loop);
     }
 
     private void Accept(Socket listener)
@@ -48,42 +70,26 @@ internal sealed unsafe class EpollStub(StubLog log, bool fsyncs)
 
     private void Drop(long tag)
     {
-        _links.Remove(tag, out Link? link);
+        _links.Remove(tag, out ReceivingLink? link);
         link?.Dispose();
     }
 
-    private sealed class Link(int descriptor) : StubLink, IDisposable
+    private sealed class Link(int descriptor) : ReceivingLink
     {
         private readonly int _descriptor = descriptor;
-        private byte[] _buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
-        private int _received;
 
-        public bool Receive(StubLoop loop)
-        {
-            if (_received == _buffer.Length)
-                Array.Resize(ref _buffer, 2 * _buffer.Length);
-            nint count;
-            fixed (byte* buffer = _buffer)
-                count = Libc.Receive(_descriptor, buffer + _received, _buffer.Length - _received, Libc.DontWait);
-            if (count <= 0)
-                return count < 0 && Marshal.GetLastPInvokeError() == Libc.Eagain;
-            _received += (int)count;
-            int length = FramePrefix.LengthIn(_buffer.AsSpan(0, _received));
-            if (length > 0)
-            {
-                loop.Take(this, _buffer.AsSpan(0, length));
-                _buffer.AsSpan(length, _received - length).CopyTo(_buffer);
-                _received -= length;
-            }
-
-            return true;
-        }
-
-        public void Dispose()
+        public override void Dispose()
         {
             _ = Libc.Close(_descriptor);
-            ArrayPool<byte>.Shared.Return(_buffer);
-            Output.Dispose();
+            base.Dispose();
+        }
+
+        protected override int? Read(Span<byte> buffer)
+        {
+            nint count;
+            fixed (byte* start = buffer)
+                count = Libc.Receive(_descriptor, start, buffer.Length, Libc.DontWait);
+            return count < 0 && Marshal.GetLastPInvokeError() == Libc.Eagain ? null : Math.Max(0, (int)count);
         }
 
         protected override void Transmit(ReadOnlySpan<byte> bytes)

@@ -34,7 +34,9 @@ internal static class KnownServers
 
     /// <summary>Starts an ensemble of three Coordination servers, without waiting for them.</summary>
     public static EnsembleProcesses CoordinationEnsemble(params string[] settings) =>
-        EnsembleProcesses.Launch(CoordinationName, static configuration => Command([.. ServerProgram(), configuration]), settings);
+        EnsembleProcesses.Launch(CoordinationName, CoordinationCommand, settings);
+
+    public static ProcessStartInfo CoordinationCommand(string configuration) => Command([.. ServerProgram(), configuration]);
 
     /// <summary>Starts a Coordination server: the Native AOT build after <see cref="UsePublished"/>, and otherwise the JIT build.</summary>
     /// <param name="settings">Additional lines for the configuration file.</param>
@@ -58,12 +60,13 @@ internal static class KnownServers
     }
 
     /// <summary>Starts the stub server in its own process.</summary>
-    public static ServerProcess Stub(string name, bool fsyncs)
+    /// <param name="tls">A port and a certificate file, to serve TLS too.</param>
+    public static ServerProcess Stub(string name, bool fsyncs, params string[] tls)
     {
         string directory = NewDirectory("stub");
         string self = typeof(KnownServers).Assembly.Location;
         return ServerProcess.Start(name, directory, port =>
-            new ProcessStartInfo("dotnet") { ArgumentList = { self, "stub-server", $"{fsyncs}", $"{port}", directory } });
+            new ProcessStartInfo("dotnet", [self, "stub-server", $"{fsyncs}", $"{port}", directory, .. tls]));
     }
 
     private static ProcessStartInfo WithEnvironment(ProcessStartInfo info, IReadOnlyDictionary<string, string>? environment)
@@ -89,7 +92,7 @@ internal static class KnownServers
         return path;
     }
 
-    private static ProcessStartInfo ApacheCommand(string configuration) => new("java")
+    public static ProcessStartInfo ApacheCommand(string configuration) => new("java")
     {
         ArgumentList = { "-Xmx2g", "-cp", ApacheClassPath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", configuration },
     };
@@ -101,13 +104,14 @@ internal static class KnownServers
 
     private static string[] ServerProgram() => _published is null ? JitProgram() : [_published];
 
-    private static string[] JitProgram()
+    private static string[] JitProgram() => ["dotnet", Built("Server")];
+
+    /// <summary>The assembly of a project in <c>src</c> that was built with the benchmark.</summary>
+    public static string Built(string project)
     {
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        string path = Path.Combine(RepositoryRoot(), "src", "Server", "bin", configuration, "net10.0", "Coordination.Server.dll");
-        return File.Exists(path)
-            ? ["dotnet", path]
-            : throw new FileNotFoundException("The server has not been built. Build src/Server first.", path);
+        string path = Path.Combine(RepositoryRoot(), "src", project, "bin", configuration, "net10.0", $"Coordination.{project}.dll");
+        return File.Exists(path) ? path : throw new FileNotFoundException($"Build src/{project} first.", path);
     }
 
     public static string RepositoryRoot()
