@@ -40,6 +40,10 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         RequireFreeTargets();
         if (ChecksOldEnsemble && source.Storage is { } old)
             OldEnsemble.RequireUnlocked(old);
+
+        // Opening a target finishes an interrupted restore, whose folder of old files can be this one's source.
+        foreach (StorageOptions target in targets.Where(static target => new PendingRestore(Disk, target).IsInterrupted))
+            Open(target).Dispose();
         List<string> revoked = await ReadLaterRevocationsAsync(point, cancellationToken);
         PastState past = await source.LoadAsync(call, point, cancellationToken);
         if (source.Storage is null && RestoredState.IsFresh(past.State) && IsRecent(past.State))
@@ -83,6 +87,8 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
 
         Report("Copied the restored state", null, state, await InstallAsync(state, firstJoined: 0, cancellationToken));
     }
+
+    private static RestoreTarget Open(StorageOptions target) => new(OwnedDisk.For(Disk, target) ?? (IDisk)Disk, target);
 
     private static bool IsRecent(RecoveredState state) => Now - RestoredState.TimeOf(state) < JoinMilliseconds;
 
@@ -149,7 +155,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         try
         {
             foreach (StorageOptions target in targets)
-                locked.Add(new RestoreTarget(OwnedDisk.For(Disk, target) ?? (IDisk)Disk, target));
+                locked.Add(Open(target));
             RequireFreeTargets();
             string[] warnings = [.. targets.Select(WarningFor).OfType<string>()];
             await Blocking.RunAsync(call, "Writing", () => Prepare(locked, state, cancellationToken), CancellationToken.None);

@@ -55,6 +55,9 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
     /// <summary>Rebuilds the state at the restore point, without changing or locking any file.</summary>
     public async Task<PastState> LoadAsync(Invocation call, RestorePoint point, CancellationToken cancellationToken)
     {
+        if (Storage is not null && new PendingRestore(PhysicalDisk.Instance, Storage).IsInterrupted)
+            throw CliException.Usage($"A restore into {Path} was interrupted. Run that command again, or start the server, to finish it.");
+
         PastState past;
         try
         {

@@ -9,7 +9,7 @@ namespace Coordination.Server.Storage;
 /// The file that stores a <see cref="CommitRecord"/> beside the snapshots. It is one sector, overwritten in place and rarely fsynced. That
 /// is safe because an outdated record does no harm, and an unreadable one is treated as missing.
 /// </summary>
-internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
+internal sealed class CommitRecordFile(IDisk disk, StorageOptions options, string name = CommitRecordFile.Name)
 {
     public const string Name = "commitRecord";
 
@@ -21,7 +21,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     // The committed zxid that marks a directory as used by a standalone server, which commits every transaction that it logs.
     private static readonly Zxid Everything = new(long.MaxValue);
 
-    private readonly string _path = Path.Combine(options.SnapshotFiles, Name);
+    private readonly string _path = Path.Combine(options.SnapshotFiles, name);
 
     /// <summary>Whether the last server that used the directory was an ensemble member.</summary>
     public bool IsOfMember => EpochFiles.Exist(disk, options.SnapshotFiles) && TryRead()?.Committed != Everything;

@@ -36,6 +36,7 @@ internal sealed class DataDirectory : IDisposable
             RemoveUnfinished(disk, options.SnapshotFiles, notes);
             if (isSplit)
                 RemoveUnfinished(disk, options.LogFiles, notes);
+            new PendingRestore(disk, options).Settle(notes);
             return directory;
         }
         catch

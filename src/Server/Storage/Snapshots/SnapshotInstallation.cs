@@ -45,6 +45,8 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         // old log onto the new snapshot or prefer an old snapshot, so the new one has a temporary name until the old files are deleted.
         // After a crash, the next startup finishes the installation.
         bool isAhead = unusable is null && last >= logged && snapshots.Files().TrueForAll(file => file.Last <= last);
+        if (IsRestore)
+            new PendingRestore(disk, options).Begin(last, CommitRecord.None);
         using (SnapshotFileWriter writer = isAhead ? snapshots.Begin(last) : snapshots.BeginHidden(last, DataFileName.Installing(last)))
             snapshot.WriteTo(writer);
         if (isAhead)
@@ -131,9 +133,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     {
         if (IsRestore)
         {
-            RestoreFiles.MoveAside(disk, options.DataLogDirectory ?? options.DataDirectory, last.Epoch, DataFileName.LooksLikeLog);
-            RestoreFiles.MoveAside(
-                disk, options.DataDirectory, last.Epoch, name => DataFileName.LooksLikeSnapshot(name) && name != DataFileName.Snapshot(last));
+            new PendingRestore(disk, options).Finish(last);
             return;
         }
 

@@ -63,7 +63,9 @@ public sealed class RestoreCrashTests
 
         SimulatedDisk whole = history.Disk.Copy();
         restore(whole, options, Tree());
-        Assert.Equal(RestoredCount, Start(whole.AfterCrash(new Random(0), 0), options));
+        (SimulatedDisk finished, SimulatedDisk untouched) = (whole.AfterCrash(new Random(0), 0), history.Disk.Copy());
+        Assert.Equal(RestoredCount, Start(finished, options));
+        Assert.Equal(OldCount, Start(untouched, options));
 
         HashSet<int> outcomes = [];
         for (int crashAt = 1; crashAt <= whole.Operations; crashAt++)
@@ -74,7 +76,10 @@ public sealed class RestoreCrashTests
             for (int round = 0; round < TestScale.Of(6, 30, 200); round++)
             {
                 SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
-                outcomes.Add(Start(after.Copy(), options));
+                SimulatedDisk started = after.Copy();
+                int count = Start(started, options);
+                outcomes.Add(count);
+                Assert.Equal(Describe(count == OldCount ? untouched : finished, options), Describe(started, options));
                 restore(after, options, Tree());
                 Assert.Equal(RestoredCount, Start(after, options));
             }
@@ -82,6 +87,18 @@ public sealed class RestoreCrashTests
 
         Assert.Equal([RestoredCount, OldCount], outcomes.Order());
     }
+
+    /// <summary>The accepted epoch, the recorded identity, and the names of the files in use and of those that a restore has kept.</summary>
+    private static string[] Describe(SimulatedDisk disk, StorageOptions options) =>
+    [
+        $"{RestoreTarget.HighestEpoch(disk, options)} {new CommitRecordFile(disk, options).TryRead()?.ChosenAt}",
+        .. (from root in (string[])[options.DataDirectory, options.DataLogDirectory ?? options.DataDirectory]
+            from folder in (string[])["", RestoreFiles.OldDataFolder(RestoreEpoch.Choose(0, Now))]
+            let directory = Path.Combine(root, folder, DataFileName.FormatDirectory)
+            where disk.Exists(directory)
+            from entry in disk.List(directory)
+            select Path.Combine(directory, entry.Name)).Order(StringComparer.Ordinal),
+    ];
 
     private static int Start(SimulatedDisk disk, StorageOptions options)
     {

@@ -58,35 +58,22 @@ internal sealed class RestoreTarget : IDisposable
         string snapshot = DataFileName.Snapshot(last);
         string mark = RestoreFiles.JoinedName(last.Epoch);
 
+        // Record that this history skips all earlier epochs. A member that still has data from before the restore is then rejected, even if
+        // its data has no ensemble id to compare.
+        IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
+        PendingRestore pending = new(_disk, _storage);
+        pending.Begin(last, new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
+
         // The "joined" marker file says that another member was restored first. Write it before the snapshot. If the snapshot already
         // exists, this restore is a repeat and this member may itself have been the first, so add no marker.
         if (!isJoined)
             SmallFile.Remove(_disk, PathOf(mark));
         else if (!_disk.Exists(PathOf(snapshot)))
-            WriteEpoch(mark, last.Epoch);
+            pending.WriteEpoch(mark, last.Epoch);
 
-        // Write the new epoch to currentEpoch.tmp first. A member refuses to start if its data is from an epoch above currentEpoch, unless
-        // that file names the epoch.
-        WriteEpoch(EpochFiles.AcceptedName, last.Epoch);
-        WriteEpoch(EpochFiles.AnnouncedName, last.Epoch);
         _disk.Rename(PathOf(UnverifiedName), PathOf(snapshot));
         _disk.SyncDirectory(_storage.SnapshotFiles);
-
-        // If this restore is a repeat, the commit record is the one that the first run wrote. Do not move it to the folder of old files,
-        // where it would overwrite the record from before the restore.
-        CommitRecordFile record = new(_disk, _storage);
-        string? own = record.TryRead()?.Committed == last ? CommitRecordFile.Name : null;
-        bool hasMoved = RestoreFiles.MoveAside(_disk, _storage.DataLogDirectory ?? _storage.DataDirectory, last.Epoch, DataFileName.LooksLikeLog);
-        hasMoved |= RestoreFiles.MoveAside(
-            _disk, _storage.DataDirectory, last.Epoch, name => name != snapshot && name != own && name != mark && IsOldData(name));
-
-        // Record that this history skips all earlier epochs. A member that still has data from before the restore is then rejected, even if
-        // its data has no ensemble id to compare.
-        IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
-        record.Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
-        _disk.Rename(PathOf(EpochFiles.AnnouncedName), PathOf(EpochFiles.CurrentName));
-        _disk.SyncDirectory(_storage.SnapshotFiles);
-        return hasMoved ? Path.Combine(_storage.DataDirectory, RestoreFiles.OldDataFolder(last.Epoch)) : null;
+        return pending.Finish(last) ? Path.Combine(_storage.DataDirectory, RestoreFiles.OldDataFolder(last.Epoch)) : null;
     }
 
     /// <summary>Deletes a prepared snapshot that was not committed, and unlocks the directories.</summary>
@@ -102,10 +89,6 @@ internal sealed class RestoreTarget : IDisposable
         }
     }
 
-    private static bool IsOldData(string name) =>
-        DataFileName.LooksLikeSnapshot(name) || DataFileName.TryParseInstalling(name, out _) || name is CommitRecordFile.Name or ResyncFile.Name
-        || name.StartsWith(RestoreFiles.JoinedPrefix, StringComparison.Ordinal);
-
     private static IEnumerable<Zxid> NamedZxids(IDisk disk, StorageOptions storage)
     {
         foreach (DiskEntry entry in ((string[])[storage.SnapshotFiles, storage.LogFiles]).Where(disk.Exists).SelectMany(disk.List))
@@ -119,7 +102,4 @@ internal sealed class RestoreTarget : IDisposable
     }
 
     private string PathOf(string name) => Path.Combine(_storage.SnapshotFiles, name);
-
-    private void WriteEpoch(string name, int epoch) =>
-        SmallFile.Replace(_disk, PathOf(DataFileName.Unfinished(name)), PathOf(name), epoch.ToString(CultureInfo.InvariantCulture));
 }
