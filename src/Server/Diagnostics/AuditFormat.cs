@@ -88,17 +88,13 @@ internal static class AuditFormat
                 '\t' => line.Append(@"\t"),
                 '\n' => line.Append(@"\n"),
                 '\r' => line.Append(@"\r"),
-                _ when IsInvisible(character) => line.Append(CultureInfo.InvariantCulture, $@"\u{(int)character:x4}"),
+                _ when LogText.IsInvisible(character) => line.Append(CultureInfo.InvariantCulture, $@"\u{(int)character:x4}"),
                 _ => line.Append(character),
             };
         }
 
         line.Append('\t');
     }
-
-    /// <summary>Whether a character could end a log line, control a terminal or reverse the direction of text.</summary>
-    private static bool IsInvisible(char character) => char.GetUnicodeCategory(character)
-        is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 
     private static string NameOf(AuditOperation operation) => operation switch
     {

@@ -113,9 +113,9 @@ internal sealed class LineLoggers : ILoggerFactory
         }
 
         _waiting.Append(CultureInfo.InvariantCulture, $"{_time.GetUtcNow():yyyy-MM-dd HH:mm:ss.fff} {NameOf(level)}: {category}[{id.Id}] ");
-        _waiting.Append(OneLine(message));
+        _waiting.Append(LogText.OneLine(message));
         if (exception is not null)
-            _waiting.Append(' ').Append(OneLine(exception.ToString()));
+            _waiting.Append(' ').Append(LogText.OneLine(exception.ToString()));
         _waiting.Append('\n');
     }
 
@@ -127,8 +127,6 @@ internal sealed class LineLoggers : ILoggerFactory
         _waiting.Append(CultureInfo.InvariantCulture, $"\"category\":\"{JsonEncodedText.Encode(category)}\",\"eventId\":{id.Id},");
         _waiting.Append("\"message\":\"").Append(text.Value).Append("\"}\n");
     }
-
-    private static string OneLine(string text) => text.ReplaceLineEndings(" ");
 
     private static string NameOf(LogLevel level) => level switch
     {

@@ -52,9 +52,11 @@ internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILog
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (logLevel > LogLevel.Warning || (logLevel == LogLevel.Warning && !IsSkipped(eventId.Id)))
-            Keep(logLevel, eventId.Id, formatter(state, exception));
+            Keep(logLevel, eventId.Id, Format(state, exception));
         if (inner.IsEnabled(logLevel))
-            inner.Log(logLevel, eventId, state, exception, formatter);
+            inner.Log(logLevel, eventId, state, exception, Format);
+
+        string Format(TState values, Exception? error) => LogText.OneLine(formatter(values, error));
     }
 
     /// <summary>

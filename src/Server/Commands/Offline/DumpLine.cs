@@ -127,7 +127,7 @@ internal sealed class DumpLine : IDisposable
     /// <summary>Quotes a string only if it could otherwise be mistaken for more than one value.</summary>
     private static string Quoted(string value)
     {
-        bool isPlain = value.Length > 0 && !value.Any(static c => char.IsControl(c) || char.IsWhiteSpace(c) || c is '"' or '\\');
+        bool isPlain = value.Length > 0 && !value.Any(static c => Diagnostics.LogText.IsInvisible(c) || char.IsWhiteSpace(c) || c is '"' or '\\');
         return isPlain ? value : $"\"{Escape(value)}\"";
     }
 
