@@ -73,7 +73,9 @@ internal sealed class RestoreCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        RestorePoint point = call.Get(_to) is { } to ? RestorePointText.Parse(to, TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local) : default;
+        RestorePoint point = call.Get(_to) is { } to
+            ? RestorePointText.Parse(to, TimeProvider.System.GetUtcNow(), RestorePointText.LocalZone(call.Terminal))
+            : default;
         Option? target = Array.Find(TargetOptions, option => IsGiven(call, option));
         if (IsGiven(call, _subtree) == (target is not null))
         {

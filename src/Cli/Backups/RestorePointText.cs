@@ -11,7 +11,7 @@ internal static partial class RestorePointText
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant;
 
     /// <summary>Parses a zxid, a time, or a duration before now. <paramref name="zone"/> applies to a time without a UTC offset.</summary>
-    public static RestorePoint Parse(string text, DateTimeOffset now, TimeZoneInfo zone)
+    public static RestorePoint Parse(string text, DateTimeOffset now, TimeZoneInfo? zone)
     {
         string value = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Trim('"', '\'').ToUpperInvariant();
         if (ParseNumber(value) is { } zxid)
@@ -20,6 +20,14 @@ internal static partial class RestorePointText
         return new RestorePoint(Time: (now - ParseAge(value)) ?? ParseTime(value, now, zone) ?? throw CliException.Usage(
             $"--to is '{text}', which is neither a zxid nor a time. Write 0x20000004d, 2026-03-01T14:05:00Z, '2026-03-01 14:05' or '5m ago'."));
     }
+
+    /// <summary>The local time zone, or null if <c>TZ</c> is not a time zone file. .NET would silently read such a value as UTC.</summary>
+    public static TimeZoneInfo? LocalZone(Terminal terminal) => terminal.Variable("TZ")?.TrimStart(':') switch
+    {
+        null => TimeZoneInfo.Local,
+        "UTC" or "UTC0" or "Etc/UTC" => TimeZoneInfo.Utc,
+        var name => File.Exists(Path.Combine(terminal.Variable("TZDIR") ?? "/usr/share/zoneinfo", name)) ? TimeZoneInfo.Local : null,
+    };
 
     /// <summary>Parses a zxid or a fencing token: as hexadecimal if it starts with 0x or has letters, and otherwise as decimal.</summary>
     public static long? ParseNumber(string text)
@@ -42,7 +50,7 @@ internal static partial class RestorePointText
     }
 
     /// <summary>Parses a time. A date must begin with the year, because 03/04 means different days in different countries.</summary>
-    private static DateTimeOffset? ParseTime(string value, DateTimeOffset now, TimeZoneInfo zone)
+    private static DateTimeOffset? ParseTime(string value, DateTimeOffset now, TimeZoneInfo? zone)
     {
         Match match = Time().Match(value);
         if (!match.Success || !(match.Groups["year"].Success || match.Groups["hour"].Success))
@@ -54,18 +62,21 @@ internal static partial class RestorePointText
                 : new TimeSpan(Number("zoneHour"), Number("zoneMinute"), 0) * (match.Groups["sign"].Value == "-" ? -1 : 1);
             DateTime day = match.Groups["year"].Success
                 ? new DateTime(Number("year"), Number("month"), Number("day"), 0, 0, 0, DateTimeKind.Unspecified)
-                : now.ToOffset(offset ?? zone.GetUtcOffset(now)).Date;
+                : now.ToOffset(offset ?? Local().GetUtcOffset(now)).Date;
             int milliseconds = int.Parse(match.Groups["fraction"].Value.PadRight(3, '0').AsSpan(0, 3), CultureInfo.InvariantCulture);
             DateTime time = day + new TimeOnly(Number("hour"), Number("minute"), Number("second"), milliseconds).ToTimeSpan();
-            return offset is null && (zone.IsAmbiguousTime(time) || zone.IsInvalidTime(time))
+            return offset is null && (Local().IsAmbiguousTime(time) || Local().IsInvalidTime(time))
                 ? throw CliException.Usage($"The clocks change at {value} in the local time zone. Add the offset, such as +02:00, or use UTC with Z.")
-                : new DateTimeOffset(time, offset ?? zone.GetUtcOffset(time));
+                : new DateTimeOffset(time, offset ?? Local().GetUtcOffset(time));
         }
         catch (ArgumentException)
         {
             // A field is out of range, such as month 13.
             return null;
         }
+
+        TimeZoneInfo Local() => zone ?? throw CliException.Usage(
+            $"The variable TZ does not name an installed time zone, such as Asia/Tokyo. Add the offset to {value}, such as +09:00, or use UTC with Z.");
 
         int Number(string name) => match.Groups[name] is { Success: true } group ? int.Parse(group.ValueSpan, CultureInfo.InvariantCulture) : 0;
     }

@@ -54,4 +54,20 @@ public sealed class RestorePointTextTests
     [InlineData("99999999999999999999")]
     public void An_ambiguous_or_invalid_restore_point_is_rejected(string text) =>
         Assert.Equal(ExitCodes.Usage, Assert.Throws<CliException>(() => RestorePointText.Parse(text, Now, Zone)).Code);
+
+    [Theory]
+    [InlineData("JST-9", "14:05", "TZ")]
+    [InlineData("CET-1CEST,M3.5.0,M10.5.0/3", "2026-03-01 14:05", "TZ")]
+    [InlineData("Asia/Tokio", "2026-03-01", "TZ")]
+    [InlineData("JST-9", "14:05+09:00", "--subtree")]
+    [InlineData("JST-9", "5m ago", "--subtree")]
+    [InlineData("UTC0", "14:05", "--subtree")]
+    public async Task A_local_time_is_refused_if_the_time_zone_variable_cannot_be_read(string zone, string time, string error)
+    {
+        await using var tool = new TestTool();
+        tool.Variables["TZ"] = zone;
+
+        // An accepted time leads to the next error, which is the missing target.
+        (await tool.RunAsync("restore", "backup", "--to", time)).Expect(ExitCodes.Usage, error);
+    }
 }
