@@ -1,3 +1,5 @@
+using Coordination.Server.Commands;
+
 namespace Coordination.Cli;
 
 internal static class Program
@@ -5,6 +7,7 @@ internal static class Program
     private static async Task<int> Main(string[] args)
     {
         using var terminal = new ProcessTerminal();
+        HomeDirectory.SetIfUnknown();
         return await Tool.RunAsync(args, terminal, CancellationToken.None);
     }
 }

@@ -9,5 +9,9 @@ namespace Coordination.Server;
 /// </remarks>
 internal static class Program
 {
-    private static Task<int> Main(string[] args) => ServerCommandLine.RunAsync(args);
+    private static Task<int> Main(string[] args)
+    {
+        HomeDirectory.SetIfUnknown();
+        return ServerCommandLine.RunAsync(args);
+    }
 }

@@ -82,7 +82,8 @@ internal sealed class ServeCommand : CliCommand
         catch (Exception e)
         {
             code = ExitCode.Of(e);
-            string advice = code == ExitCodes.AddressRefused && file is null ? " Choose another port with --port." : "";
+            bool isClientPort = e.Message.Contains("client port", StringComparison.Ordinal);
+            string advice = code == ExitCodes.AddressRefused && file is null && isClientPort ? " Choose another port with --port." : "";
             throw new CliException(code, code == ExitCodes.Unexpected ? e.ToString() : e.Message.TrimEnd('.') + "." + advice, e);
         }
 

@@ -28,13 +28,7 @@ internal static class ExitCode
         DataDirectoryException or CorruptLogException or CorruptSnapshotException => DataRefused,
         DiskException => DiskFailed,
         StorageException => DataRefused,
-        SocketException or IOException { InnerException: SocketException } => AddressRefused,
-        IOException { InnerException: { } inner } when IsAddressInUse(inner) => AddressRefused,
-        InvalidOperationException when IsAddressInUse(reason) => AddressRefused,
+        _ when reason.GetBaseException() is SocketException => AddressRefused,
         _ => Unexpected,
     };
-
-    // Compare by name. Referring to the type would load its assembly, which fails if the process has run out of file descriptors.
-    private static bool IsAddressInUse(Exception reason) =>
-        reason.GetType().FullName == "Microsoft.AspNetCore.Connections.AddressInUseException";
 }

@@ -68,4 +68,20 @@ public sealed class ServeTests
         (await tool.RunAsync("serve", "--port", $"{((IPEndPoint)taken.LocalEndpoint).Port}")).Expect(ExitCodes.AddressRefused, "--port");
         (await tool.RunAsync("verify", "nowhere")).Expect(ExitCodes.Usage, "does not exist");
     }
+
+    [Fact]
+    public async Task An_occupied_admin_port_is_named_without_a_stack_trace()
+    {
+        await using var tool = new TestTool();
+        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        taken.Start();
+
+        CommandResult result = await tool.RunAsync(
+            "serve", "--port", "0", "-Dadmin.enableServer=true", "-Dadmin.serverAddress=127.0.0.1",
+            $"-Dadmin.serverPort={((IPEndPoint)taken.LocalEndpoint).Port}");
+
+        result.Expect(ExitCodes.AddressRefused, "admin.serverPort");
+        Assert.DoesNotContain("Exception", result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("--port", result.Error, StringComparison.Ordinal);
+    }
 }
