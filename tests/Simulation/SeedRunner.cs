@@ -15,6 +15,7 @@ internal static class SeedRunner
                  --demand DEMAND       fails if coverage is below any of: hours=H,commits=C,leaders=L,marks=M
                --scenarios [WORDS]     all scenarios, or those with these words in their names, with ten seeds starting at --seed N
                --link-states           all states of the links between three servers
+               --changes [WORDS]       kills the leader at each step of the membership changes, with --seed N, or traces --step N
         """;
 
     /// <summary>Runs the command.</summary>
@@ -24,6 +25,8 @@ internal static class SeedRunner
         string? Option(string name) => Array.IndexOf(args, name) is >= 0 and var at && at + 1 < args.Length ? args[at + 1] : null;
         if (args.Contains("--scenarios") || args.Contains("--link-states"))
             return Execute(args.Contains("--link-states"), Option("--scenarios") ?? "", Option("--seed"), args.Contains("--trace"));
+        if (args.Contains("--changes"))
+            return Sweep(Option("--changes") ?? "", ulong.Parse(Option("--seed") ?? "1", CultureInfo.InvariantCulture), Option("--step"));
         if (Option(SecondProcess.Option) is { } again)
             return SecondProcess.Run(again);
         if (Option("--seed") is { } failing && args.Contains("--shrink"))
@@ -81,6 +84,28 @@ internal static class SeedRunner
             : ScenarioCatalog.All.Where(scenario => scenario.Name.Contains(words.StartsWith('-') ? "" : words, StringComparison.OrdinalIgnoreCase));
         int runs = trace || linkStates ? 1 : 10;
         return ScenarioRunner.Execute(scenarios, seed is null ? 1 : ulong.Parse(seed, CultureInfo.InvariantCulture), runs, trace) == 0 ? 0 : 1;
+    }
+
+    private static int Sweep(string words, ulong seed, string? step)
+    {
+        int failed = 0;
+        foreach (ChangeSweep sweep in ChangeSweep.All)
+        {
+            foreach (Complication complication in Enum.GetValues<Complication>())
+            {
+                string name = $"{sweep.Name}, {complication}";
+                if (!words.StartsWith('-') && !name.Contains(words, StringComparison.OrdinalIgnoreCase))
+                    continue;
+
+                string? failure = step is null
+                    ? sweep.Run(complication, seed)
+                    : sweep.At(int.Parse(step, CultureInfo.InvariantCulture), complication).Run(seed, Console.Out).Failure?.Message;
+                Console.WriteLine(failure is null ? $"ok     {name}" : $"FAILED {failure}");
+                failed += failure is null ? 0 : 1;
+            }
+        }
+
+        return failed == 0 ? 0 : 1;
     }
 
     private static int Many(Tally tally, CoverageThreshold threshold)

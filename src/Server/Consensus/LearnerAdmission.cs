@@ -102,8 +102,12 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
     /// ready. A learner can connect to a server that still follows, if the learner was told first that this server is the next leader.
     /// </summary>
     private bool MayServeSoon(PeerLink link, Role role) => link.IsForObservers
-        ? context.Options.HasObserverMasters && !membership.IsObserver(context.Options) && role is LookingRole or FollowingRole
+        ? MayHoldObserver(link.Sid) && role is LookingRole or FollowingRole
         : role is LookingRole || (link.Learner!.IsOwn && role is FollowingRole { IsServing: true });
+
+    // An observer that is being promoted must move on to the leader, which may have no quorum without it.
+    private bool MayHoldObserver(long sid) =>
+        context.Options.HasObserverMasters && !membership.IsObserver(context.Options) && !membership.IsVoter(sid);
 
     /// <summary>
     /// Whether the learner reports as committed a reconfiguration whose commit this follower has not received yet. That commit may name

@@ -59,12 +59,16 @@ internal sealed class LearnerSynchronizer(
         master.Continue(learner, Target);
     }
 
+    /// <summary>
+    /// Handles the acknowledgement of NEWLEADER. The member lists decide whether it counts, not the kind of connection: an observer that a
+    /// pending reconfiguration promotes has fsynced the same history and epoch as a follower, and reconnects as one only after the commit.
+    /// </summary>
     public void Acknowledge(LearnerProgress learner)
     {
         learner.Stage = LearnerStage.Synchronized;
         if (phase.IsEstablished)
             ActivateSynchronized();
-        else if (!learner.IsObserver)
+        else
             _newLeaderAcks.Add(learner.Link.Sid);
     }
 

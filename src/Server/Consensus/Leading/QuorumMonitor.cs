@@ -45,6 +45,10 @@ internal sealed class QuorumMonitor(
         if (!membership.IsVoter(sid) || learners.Find(sid) is not null)
             return false;
 
+        // An observer that is being promoted starts a new round for each observer master that it tries before this leader.
+        if (context.Options.HasObserverMasters && membership.Committed.Find(sid) is { IsParticipant: false })
+            return false;
+
         bool isElecting = notification.State == PeerState.Looking && (notification.Round > election.Round || IsLookingTooLong(sid));
         if (!isElecting && !SupportsBetterCandidate(notification))
             return false;
