@@ -197,6 +197,7 @@ internal enum PeerTraceKind
     DigestsDisagree,
     HistoryElsewhere,
     AwaitsRestoredMember,
+    ExcludedAsForeign,
     VotersDiffer,
     OtherEnsembleServes,
     WriteTooLarge,

@@ -40,7 +40,8 @@ internal sealed class ZabPeer : IPeer
         Admission = new LearnerAdmission(Context, Membership, Election, SizeLimit);
         _lists = new MemberListGuard(Context, Log, Membership, Guard, Election, start.MayBootstrap, BecomeLooking);
         RestoreJoin join = new(Context, Log, Membership, Guard, start.IsJoined ? start.CurrentEpoch : null, BecomeLooking);
-        Votes = new VoteFilter(Context, History, Membership, Guard, Election, _lists, join);
+        ForeignExclusion exclusion = new(Context, Membership, Guard, BecomeLooking);
+        Votes = new VoteFilter(Context, History, Membership, Guard, Election, _lists, join, exclusion);
         Masters = new MasterChoice(options.Sid);
         Heartbeats = new Heartbeats(options.HeartbeatTimeout);
         Attempts = new RoleAttempts(options);
@@ -56,7 +57,7 @@ internal sealed class ZabPeer : IPeer
     public bool IsTrusted => Guard.IsTrusted;
 
     /// <summary>Whether this member's tree may differ from the ensemble's. If so, not even read-only clients may read it.</summary>
-    public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut);
+    public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut) || Election.Awaited is not null;
 
     public HistoryGuard Guard { get; }
 
@@ -152,7 +153,7 @@ internal sealed class ZabPeer : IPeer
         if (status.IsEstablished)
         {
             Guard.MayDiscard = false;
-            Guard.Set(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut, isSet: false);
+            Guard.Set(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut | HistoryTraits.Foreign, isSet: false);
             Attempts.Establish(Now);
         }
 
@@ -494,7 +495,7 @@ internal sealed class ZabPeer : IPeer
         InvariantException.Require(Log.IsDiskIdle, "A vote must name a history that is on disk.");
         InvariantException.Require(History.Last.Epoch <= Epochs.Current, "A vote must not name entries from after its current epoch.");
         Candidacy candidacy = new(Membership.ToElectorate(), IsObserver, Guard.ReportedLast, Epochs.Current, History.Agreed);
-        Election.Begin(candidacy with { OnlyVotes = Votes.Join.IsPending }, Now);
+        Election.Begin(candidacy with { OnlyVotes = Votes.OnlyVotes }, Now);
     }
 
     private void EndAttempt(string reason)

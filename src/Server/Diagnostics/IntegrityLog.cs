@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Log messages about members with damaged or diverged data, or another ensemble's data: events 711 and 740 to 759.</summary>
+/// <summary>Log messages about members with damaged or diverged data, or another ensemble's data: events 711, 740 to 759 and 931.</summary>
 internal sealed partial class IntegrityLog(ILogger logger)
 {
     /// <summary>Logs a consensus trace event if it is about data integrity, and returns whether it did.</summary>
@@ -25,6 +25,9 @@ internal sealed partial class IntegrityLog(ILogger logger)
                 return true;
             case PeerTraceKind.AwaitsRestoredMember:
                 LogAwaitsRestoredMember(logger);
+                return true;
+            case PeerTraceKind.ExcludedAsForeign:
+                LogExcludedAsForeign(logger);
                 return true;
             case PeerTraceKind.QuarantineFull:
                 LogQuarantineFull(logger);
@@ -65,6 +68,11 @@ internal sealed partial class IntegrityLog(ILogger logger)
         + "nothing: if emptied members have elected a leader, the member that stays out has the only copy of the earlier data. If it has "
         + "the wrong volume, mount the right one. See 'Foreign data' in docs/server/repair.md")]
     private static partial void LogForeignMember(ILogger logger, long sid, string detail);
+
+    [LoggerMessage(931, LogLevel.Error,
+        "This member does not stand for election, because it was kept out for having another ensemble's data. If it has the wrong volume, "
+        + "mount the right one. If you need its data, see 'Foreign data' in docs/server/repair.md")]
+    private static partial void LogExcludedAsForeign(ILogger logger);
 
     [LoggerMessage(741, LogLevel.Error,
         "Refused to follow server {Sid}: {Detail}. This member keeps its files, which may be the only copy of acknowledged writes, and "

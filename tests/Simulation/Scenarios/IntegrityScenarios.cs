@@ -27,6 +27,27 @@ internal static class IntegrityScenarios
         CoverageProbes = ["ForeignMember"],
     };
 
+    /// <summary>Fails if a foreign member that was kept out leads an emptied member, or keeps it from electing the member with the data.</summary>
+    public static readonly Scenario ForeignBesideEmptied = new("A member is emptied beside a leftover volume", static context =>
+    {
+        Operator user = new(context);
+        context.Begin(2, 3);
+        context.Commit(20);
+        context.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(context.Cluster.Plan.Seed), epoch: 3));
+        context.Start(1);
+        context.Pass(10);
+        user.StopAll();
+        context.Server(2).Initialize();
+        context.Start(1);
+        context.Start(2);
+        context.Pass(20);
+        context.Start(3);
+        context.RequireAllToServe();
+    })
+    {
+        CoverageProbes = ["ForeignMember"],
+    };
+
     /// <summary>
     /// Fails if a member discards committed writes because the majority was restored from old backups. The member's disk comes from a
     /// second run with the same seed, which commits additional writes that the majority lacks.

@@ -34,6 +34,7 @@ internal static class ScenarioCatalog
         DiskScenarios.DisksLostOneByOne,
         DiskScenarios.HangingLeader,
         IntegrityScenarios.LeftoverVolume,
+        IntegrityScenarios.ForeignBesideEmptied,
         IntegrityScenarios.RestoredMajority,
         IntegrityScenarios.RepairCutShort,
         IntegrityScenarios.FullQuarantine,

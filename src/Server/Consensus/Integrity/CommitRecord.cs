@@ -38,4 +38,7 @@ internal enum HistoryTraits
 
     /// <summary>The member has not served since it refused a leader that lacked its history or was from another ensemble.</summary>
     KeptOut = 4,
+
+    /// <summary>The member was kept out by another ensemble. See <see cref="ForeignExclusion"/>.</summary>
+    Foreign = 8,
 }

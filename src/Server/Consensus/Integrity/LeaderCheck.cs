@@ -11,8 +11,6 @@ namespace Coordination.Server.Consensus.Integrity;
 internal sealed class LeaderCheck(
     PeerContext context, PeerLog log, HistoryGuard guard, LeaderElection election, VoteFilter votes, long leader)
 {
-    private const string Foreign = "it has the data of another ensemble";
-
     /// <summary>The epoch gaps in the leader's history. Apache ZooKeeper and release 0.1.0 send none.</summary>
     public EpochGaps Gaps { get; private set; } = EpochGaps.None;
 
@@ -22,7 +20,7 @@ internal sealed class LeaderCheck(
     {
         Gaps = history.Gaps;
         if (guard.IsForeign(leader, history.Identity))
-            return RefuseToJoin(Foreign);
+            return RefuseForeign();
 
         // The operator has accepted data loss, and this leader has a quorum, so follow it. Marking the local history as untrusted forces a
         // snapshot. A DIFF would be unsafe, because diverged histories can have different transactions with the same zxid.
@@ -70,7 +68,7 @@ internal sealed class LeaderCheck(
             return null;
 
         votes.IgnoreVotesFor(election.Current);
-        return RefuseToJoin(Foreign);
+        return RefuseForeign();
     }
 
     /// <summary>Checks that the history received from the leader includes every transaction known to be committed.</summary>
@@ -120,6 +118,12 @@ internal sealed class LeaderCheck(
         context.Report(PeerTraceKind.LeaderRefused, leader, why);
         guard.Set(HistoryTraits.RefusedLeader, isSet: true);
         return RefuseToJoin(why);
+    }
+
+    private string RefuseForeign()
+    {
+        guard.Set(HistoryTraits.Foreign, isSet: true);
+        return RefuseToJoin("it has the data of another ensemble");
     }
 
     private string RefuseToJoin(string why)

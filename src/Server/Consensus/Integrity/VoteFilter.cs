@@ -6,7 +6,7 @@ namespace Coordination.Server.Consensus.Integrity;
 /// <summary>Filters out votes from or for members of another ensemble, and votes for candidates that lack committed transactions.</summary>
 internal sealed class VoteFilter(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, MemberListGuard lists,
-    RestoreJoin join)
+    RestoreJoin join, ForeignExclusion exclusion)
 {
     private const int ResponseInterval = 1000;
     private const int MaxUnanswered = 64;
@@ -26,8 +26,8 @@ internal sealed class VoteFilter(
     // The epoch in each voter's latest vote for itself.
     private readonly Dictionary<long, long> _epochs = [];
 
-    /// <inheritdoc cref="RestoreJoin"/>
-    public RestoreJoin Join => join;
+    /// <inheritdoc cref="Candidacy.OnlyVotes"/>
+    public bool OnlyVotes => join.IsPending || exclusion.IsActive;
 
     /// <summary>Adds the ensemble identity to an outgoing notification. Apache ZooKeeper and release 0.1.0 ignore that field.</summary>
     public ElectionNotification Stamp(in ElectionNotification notification)
@@ -39,14 +39,23 @@ internal sealed class VoteFilter(
         // standalone server has data in epoch 0, so report epoch 1 for it.
         bool hidesHistory = notification.Zxid == Vote.Untrusted && notification.PeerEpoch == 0
             && (guard.IsSuspect || history.Agreed > Zxid.Zero);
-        return notification with { Extension = guard.Identity.Format(), PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch };
+        return notification with
+        {
+            Extension = guard.Identity.Format(),
+            PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch,
+
+            // An emptied member would adopt a foreign member list that has a higher version, and pass it on to its own ensemble.
+            Configuration = exclusion.IsActive ? membership.Committed.WithVersion(0).ToString() : notification.Configuration,
+        };
     }
 
     /// <summary>Whether the election should process a notification.</summary>
     public bool Admits(long sid, in ElectionNotification notification)
     {
         bool isLooking = notification.State == PeerState.Looking;
-        if (guard.IsForeign(sid, IdentityView.Parse(notification.Extension)))
+        var identity = IdentityView.Parse(notification.Extension);
+        exclusion.Observe(sid, identity);
+        if (guard.IsForeign(sid, identity))
         {
             Refuse(sid, notification);
             lists.HandleForeign(sid, hasLeader: !isLooking);
@@ -55,8 +64,13 @@ internal sealed class VoteFilter(
 
         _foreign.Remove(sid);
         join.Observe(sid, notification);
-        if (isLooking && notification.Leader == sid && membership.IsVoter(sid))
+        bool describesSender = notification.Leader == sid || notification.Leader == Vote.NoCandidate;
+        if (isLooking && describesSender && membership.IsVoter(sid))
             _epochs[sid] = notification.Zxid == Vote.Untrusted ? 0 : notification.PeerEpoch;
+
+        // A vote from before the exclusion would make this member a candidate again.
+        if (notification.Leader == context.Options.Sid && exclusion.IsActive)
+            return false;
 
         // Check the candidate too, because a member without data may pass on a vote for a foreign or incomplete history. Once this server
         // has a leader, admit the notification anyway, so that the sender gets a reply.
@@ -78,6 +92,8 @@ internal sealed class VoteFilter(
             context.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
         if (waited >= BootstrapDelayBeforeWarning && join.IsWaiting)
             context.Report(PeerTraceKind.AwaitsRestoredMember, context.Options.Sid, "it has not heard the restored member");
+        if (waited >= BootstrapDelayBeforeWarning && election.HasVote && exclusion.IsActive)
+            context.Report(PeerTraceKind.ExcludedAsForeign, context.Options.Sid, "another ensemble has kept it out");
 
         if (election.Missing is { } silent)
         {
@@ -104,8 +120,11 @@ internal sealed class VoteFilter(
     /// <summary>The epoch in a voter's latest vote for itself, or 0 if it has sent no such vote or its history is untrusted.</summary>
     public long EpochOf(long sid) => _epochs.GetValueOrDefault(sid);
 
+    /// <summary>Whether a member's latest notification showed the data of another ensemble.</summary>
+    public bool IsForeign(long sid) => _foreign.ContainsKey(sid);
+
     private bool IsUnfit(long candidate, Zxid last) =>
-        _foreign.ContainsKey(candidate) || (_lacking.TryGetValue(candidate, out Zxid lacking) && lacking == last);
+        IsForeign(candidate) || (_lacking.TryGetValue(candidate, out Zxid lacking) && lacking == last);
 
     private bool ListsThisVoter(in ElectionNotification notification) =>
         notification.Configuration is { } text && LeaderElection.Read(text)?.Find(context.Options.Sid) is { IsParticipant: true };
@@ -126,8 +145,11 @@ internal sealed class VoteFilter(
         // The other ensemble has a leader and this member has none, so this member must not serve its own data, even read-only.
         if (!isLooking && !context.Status.IsEstablished)
             guard.Set(HistoryTraits.KeptOut, isSet: true);
-        election.SetReachable(sid, isReachable: false, context.Now);
         _foreign.TryAdd(sid, 0);
+        bool otherPrevails = notification.State == PeerState.Leading || membership.IsQuorum(IsForeign);
+        if (otherPrevails && !context.Status.IsEstablished)
+            exclusion.Begin();
+        election.SetReachable(sid, isReachable: false, context.Now);
         if (!isLooking || context.Now < _foreign[sid])
             return;
 

@@ -128,6 +128,13 @@ internal sealed class EpochDiscovery(
         int accepted = learner.AcceptedEpoch;
         long sid = learner.Link.Sid;
 
+        // A foreign member connects if it has received a notification from before this ensemble had an identity.
+        if (votes.IsForeign(sid))
+        {
+            Reject(learner, "it has the data of another ensemble");
+            return;
+        }
+
         // The learner's current epoch is higher too, so a quorum has accepted that epoch. Either the learner is from another ensemble, or
         // this leader is about to be deposed.
         if (phase.IsEstablished && votes.EpochOf(sid) is var current && current > Epoch)

@@ -250,6 +250,50 @@ public sealed class IntegrityScriptTests
         Assert.False(script.Core.Guard.Has(HistoryTraits.RefusedLeader));
     }
 
+    /// <summary>The second case is a restored member that was started before the others were restored too.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Member_that_was_kept_out_as_foreign_leads_only_a_quorum_with_its_identity(bool hasIdentity)
+    {
+        CoreScript script = Member(Z(1, 500), Z(1, 500));
+        IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(2, 7), IsCommitted: true);
+        script.RunIteration(core => core.Receive(3, new ElectionNotification(PeerState.Leading, 3, Z(2, 7), 1, 2, 2, "") { Extension = foreign.Format() }));
+
+        IdentityView voter = hasIdentity ? script.Core.Guard.Identity : new IdentityView(true, Guid.Empty, Zxid.Zero, Zxid.Zero);
+        script.RunIteration(core => core.Receive(2, new ElectionNotification(PeerState.Looking, 1, Z(1, 500), 9, 1, 2, "") { Extension = voter.Format() }));
+        script.Advance(200);
+
+        Assert.Equal(hasIdentity ? PeerState.Leading : PeerState.Looking, script.Core.Status.State);
+    }
+
+    [Fact]
+    public void Member_that_is_outnumbered_by_another_ensemble_offers_neither_itself_nor_its_member_list()
+    {
+        CoreScript script = Member(Z(1, 500), Z(1, 500));
+        script.RunIteration(static core => core.Changes.Activate(core.Membership.Committed.WithVersion(Z(1, 400).Value)));
+        IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(2, 7), IsCommitted: true);
+        ElectionNotification looking = new(PeerState.Looking, 3, Z(2, 7), 1, 2, 2, "") { Extension = foreign.Format() };
+        script.RunIteration(core => core.Receive(2, looking));
+        script.RunIteration(core => core.Receive(3, looking));
+
+        ElectionNotification sent = script.Network[^1].Notification;
+        Assert.Equal((ElectionNotification.NoVote, 0L), (sent.Leader, QuorumConfiguration.Parse(sent.Configuration!).Version));
+    }
+
+    [Fact]
+    public void Leader_does_not_yield_to_the_epoch_of_a_foreign_member()
+    {
+        (CoreScript script, _) = Leader(followers: 2);
+        script.Core.Guard.See(new IdentityView(true, LocalIdentity, Z(1, 1), Z(1, 1)));
+        IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(9, 7), IsCommitted: true);
+        script.RunIteration(core => core.Receive(1, new ElectionNotification(PeerState.Looking, 1, Z(9, 7), 1, 9, 2, "") { Extension = foreign.Format() }));
+
+        script.AcceptLearner(LearnerInfo.ExtendedVersion, 1, accepted: 9);
+
+        Assert.Equal((true, 1, false), (script.Core.MayPropose, script.Core.Epochs.Accepted, script.Core.Epochs.IsSaving));
+    }
+
     private static void Describe(ScriptLink link, LeaderHistory history) =>
         link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
 

@@ -42,6 +42,7 @@ public sealed class ForeignDataTests
         MemberProcess leader = await run.ServeAsync(healthy);
         await run.WriteAsync(leader, "second", 20);
         string identity = await run.IdentityAsync(healthy);
+        Assert.True(new MemberFiles(leader).AcceptedEpoch < 20, $"The leader has yielded to the foreign epoch.\n{run.Ensemble}");
 
         // The member with the other ensemble's data and the remaining healthy member are a majority, but must not elect a leader.
         MemberProcess remaining = healthy.Single(member => member != leader);
@@ -55,6 +56,17 @@ public sealed class ForeignDataTests
         await run.ServeAsync(healthy);
         await run.HaveAllWritesAsync(healthy);
         Assert.Equal(identity, await run.IdentityAsync(healthy));
+
+        // An emptied member must wait for the member that has this ensemble's data, also after the outsider has restarted.
+        await Task.WhenAll(run.All.Select(static member => member.KillAsync()));
+        new MemberFiles(remaining).Erase();
+        outsider.Start();
+        remaining.Start();
+        await run.WarningAsync(HistoryElsewhere, remaining);
+        await run.ErrorAsync(ExcludedAsForeign, outsider);
+        await run.AssertNotServingAsync(outsider, remaining);
+        await run.ServeAsync(healthy);
+        await run.HaveAllWritesAsync(healthy);
         Assert.Null(await outsider.ModeAsync(Cancellation));
         MemberFiles.AssertInPlace(foreign);
     }

@@ -18,6 +18,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     public const int QuarantineFull = 745;
     public const int NoDigestQuorum = 746;
     public const int HistoryElsewhere = 747;
+    public const int ExcludedAsForeign = 931;
 
     /// <summary>How long to watch a member that must not serve. This is long enough for several elections.</summary>
     private static readonly TimeSpan Observation = TimeSpan.FromSeconds(1);

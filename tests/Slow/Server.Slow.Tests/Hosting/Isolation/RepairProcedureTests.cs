@@ -160,7 +160,13 @@ public sealed class RepairProcedureTests
         for (int i = 0; i < 3; i++)
             await run.AssertNotServingAsync(keeper);
 
+        // Emptying the others does not choose this member's data. Only the operator's file does.
         await EraseOthersAsync();
+        first.Start();
+        await run.WarningAsync(HistoryElsewhere, first);
+        await run.AssertNotServingAsync(keeper, first);
+        await StopAsync(keeper);
+        new MemberFiles(keeper).AcceptDataLoss();
         await run.ServeAsync(keeper, first);
         await run.ServeAsync(run.All);
         await run.HaveAllWritesAsync(run.All);

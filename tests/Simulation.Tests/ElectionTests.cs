@@ -1,0 +1,19 @@
+using Coordination.Simulation.Scenarios;
+
+namespace Coordination.Simulation.Tests;
+
+/// <summary>A sample of the election scenarios. The slow suite runs all of them.</summary>
+public sealed class ElectionTests
+{
+    [Fact]
+    public void Survivors_serve_if_the_leader_dies_while_it_promotes_an_observer() =>
+        Assert.Null(ChangeSweep.Promotion.Run(Complication.None, seed: 1, stride: 4));
+
+    [Fact]
+    public void Survivors_serve_if_the_leader_dies_early_in_any_membership_change() =>
+        Assert.All(ChangeSweep.All, static sweep => Assert.Null(sweep.At(step: 4, Complication.None).Run(seed: 1).Failure));
+
+    [Fact]
+    public void An_emptied_member_does_not_elect_a_foreign_member_that_was_kept_out() =>
+        Assert.Null(IntegrityScenarios.ForeignBesideEmptied.Run(seed: 1).Failure);
+}
