@@ -4,19 +4,24 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Memory;
 
 /// <summary>A standalone server or an ensemble, each server in a process whose GC heap is limited. Servers are numbered from 0.</summary>
-internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
+internal sealed class CappedServers(ProcessEnsemble ensemble, Dictionary<string, string?> environment) : IAsyncDisposable
 {
+    private const string HeapVariable = "DOTNET_GCHeapHardLimit";
+
+    public IReadOnlyList<MemberProcess> Members => ensemble.Members;
+
     public IEnumerable<int> All => Enumerable.Range(0, ensemble.Members.Count);
 
     public RunningProcess this[int server] => ensemble.Members[server].Process;
 
-    public static async Task<CappedServers> StartAsync(int count, int heapMiB)
+    public static async Task<CappedServers> StartAsync(int count, int heapMiB, bool fsyncs = false)
     {
         LinuxOnly.Require();
-        return new(await ProcessEnsemble.StartAsync(new()
+        Dictionary<string, string?> environment = new() { [HeapVariable] = HeapValue(heapMiB) };
+        ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new()
         {
             Kinds = [.. Enumerable.Repeat(MemberKind.Current, count)],
-            Environment = new Dictionary<string, string?> { ["DOTNET_GCHeapHardLimit"] = $"{(long)heapMiB << 20:x}" },
+            Environment = environment,
             Steady = false,
             TickTime = 2000,
 
@@ -25,11 +30,15 @@ internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
             {
                 ["initLimit"] = "30",
                 ["syncLimit"] = "30",
-                ["forceSync"] = "no",
+                ["forceSync"] = fsyncs ? "yes" : "no",
                 ["coordination.heartbeatTimeout"] = "0",
             },
-        }));
+        });
+        return new(ensemble, environment);
     }
+
+    /// <summary>Sets the heap limit of the servers that start from now on.</summary>
+    public void SetHeap(int heapMiB) => environment[HeapVariable] = HeapValue(heapMiB);
 
     public void Start(int server) => ensemble.Members[server].Start();
 
@@ -66,6 +75,8 @@ internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
     public override string ToString() => ensemble.ToString();
 
     public ValueTask DisposeAsync() => ensemble.DisposeAsync();
+
+    private static string HeapValue(int heapMiB) => $"{(long)heapMiB << 20:x}";
 
     private async Task<string?> ReadAsync(int server, string command, string prefix) =>
         (await ensemble.Members[server].SendCommandAsync(command, Cancellation)).Split('\n')

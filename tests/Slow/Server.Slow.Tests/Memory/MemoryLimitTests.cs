@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Slow.Tests.Liveness;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
@@ -12,6 +14,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
 {
     private const int Megabyte = 1_000_000;
 
+    private readonly List<RawClient> _clients = [];
     private CappedServers? _servers;
 
     /// <summary>
@@ -23,6 +26,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
 
     public async ValueTask DisposeAsync()
     {
+        _clients.ForEach(static client => client.Dispose());
         if (_servers is null)
             return;
 
@@ -99,6 +103,120 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         await servers.LogsAsync(leader, "exceeds the memory for lagging followers");
         await servers.LogsAsync(leader, "Snapshot from");
         Assert.Equal(0, await servers.MonitorAsync(follower, "zk_digest_mismatches_count"));
+    }
+
+    [Fact]
+    public async Task Smallest_voter_bounds_the_tree_even_while_it_is_down()
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 768);
+        int leader = await servers.ServeAsync();
+        int small = (leader + 1) % 3;
+        await RestartAsync(192);
+        await servers.LogsAsync(leader, $"Server {small + 1} has the smallest memory limit");
+        await servers.KillAsync(small);
+        using RawClient client = await servers.ConnectAsync(leader);
+        Assert.InRange(await FillAsync(client, Megabyte), 40, 50);
+        await RestartAsync(192);
+
+        await RestartAsync(768);
+        await Eventually.HoldsAsync(async () => (await client.CreateAsync("/more", new byte[Megabyte])).Header.Error == ErrorCode.Ok, servers.ToString);
+
+        async Task RestartAsync(int heapMiB)
+        {
+            await servers.KillAsync(small);
+            servers.SetHeap(heapMiB);
+            servers.Start(small);
+            await servers.ServeAsync();
+        }
+    }
+
+    /// <summary>Clients overwrite a full tree at 10 MB/s, and each fsync of the follower takes 100 ms.</summary>
+    [Theory]
+    [InlineData(100_000, 5)]
+    [InlineData(2_000, 30)]
+    public async Task Returning_follower_with_a_slow_disk_catches_up_within_its_heap(int size, int missedMegabytes)
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192, fsyncs: true);
+        int leader = await servers.ServeAsync();
+        int follower = (leader + 1) % 3;
+        using RawClient client = await servers.ConnectAsync(leader);
+        int count = (42 << 20) / (size + 160);
+        byte[] value = new byte[size];
+        Random random = new(1);
+        await WriteAllAsync(client, Enumerable.Range(0, count).Select(i => new MultiOperation(OpCode.Create, $"/n{i}", value, Acl.Open)));
+        await servers.ServeAsync();
+        await servers.KillAsync(follower);
+        await ChangeAsync(missedMegabytes);
+
+        servers.Start(follower);
+        await using RunningProcess delay = await servers.Members[follower].DelayFsyncsAsync(TimeSpan.FromMilliseconds(100));
+        using PeriodicTimer pace = new(TimeSpan.FromMilliseconds(100));
+        for (int i = 0; i < 120 && await pace.WaitForNextTickAsync(Cancellation); i++)
+            await ChangeAsync(1);
+
+        await servers.ServeAsync();
+        Assert.False(servers.Members[follower].HasLogged(nameof(OutOfMemoryException)));
+        Assert.Equal(0, await servers.MonitorAsync(follower, "zk_digest_mismatches_count"));
+
+        Task ChangeAsync(int megabytes) => WriteAllAsync(
+            client, Enumerable.Range(0, megabytes * Megabyte / size).Select(_ => new MultiOperation(OpCode.SetData, $"/n{random.Next(count)}", value)));
+    }
+
+    /// <summary>The clients ask for 2 million watches, and for as many again on another member, as they would after a reconnect.</summary>
+    [Fact]
+    public async Task Leaked_watches_are_rejected_while_locks_keep_working()
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192);
+        int leader = await servers.ServeAsync();
+        using RawClient holder = await servers.ConnectAsync(leader);
+        await FillAsync(holder, Megabyte);
+        foreach (int server in (int[])[leader, (leader + 1) % 3])
+        {
+            for (int i = 0; i < 20; i++)
+                await LeakAsync(Keep(await servers.ConnectAsync(server)), restores: server != leader);
+            await servers.LogsAsync(server, $"The connections with the most watches: session 0x{_clients[^20].Session.SessionId:x} ");
+
+            using RawClient waiter = await servers.ConnectAsync(server);
+            Assert.Equal(ErrorCode.Ok, (await waiter.CreateAsync("/lock", [], CreateMode.Ephemeral)).Header.Error);
+            for (int i = 0; i < 200; i++)
+                Assert.Equal(ErrorCode.NoNode, (await waiter.CallAsync(OpCode.Exists, new ExistsRequest($"/cache/{i}", true))).Header.Error);
+            Assert.Equal(ErrorCode.Ok, (await waiter.CallAsync(OpCode.Exists, new ExistsRequest("/lock", true))).Header.Error);
+            await holder.CallAsync(OpCode.Delete, new DeleteRequest("/lock", -1));
+            Assert.Equal(WellKnownXid.Notification, (await waiter.ReadReplyAsync())?.Header.Xid);
+        }
+
+        Assert.Equal(leader, await servers.ServeAsync());
+    }
+
+    [Theory]
+    [InlineData(60_000, "identities of all connections")]
+    [InlineData(10, "most connections are from 127.0.0.1")]
+    public async Task Leaked_connections_are_rejected_while_sessions_can_reconnect(int nameLength, string warning)
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(1, heapMiB: 192);
+        await servers.ServeAsync();
+        using RawClient holder = await servers.ConnectAsync(0);
+        await FillAsync(holder, Megabyte);
+        AuthPacket credentials = new(0, "digest", Encoding.UTF8.GetBytes($"{new string('u', nameLength)}:password"));
+        await Assert.ThrowsAnyAsync<IOException>(async () =>
+        {
+            for (int i = 0; i < 5000; i++)
+            {
+                RawClient leaked = Keep(await servers.ConnectAsync(0));
+                await leaked.CallAsync(OpCode.Auth, credentials);
+
+                // An incomplete request keeps its receive buffer.
+                await leaked.SendBytesAsync(new byte[] { 0, 0, 1, 0, 0 });
+            }
+        });
+        await servers.LogsAsync(0, warning);
+
+        for (int i = 0; i < 1000; i++)
+            Keep(await RawClient.DialAsync(servers.Members[0].Endpoint));
+        using RawClient resumed = await RawClient.DialAsync(servers.Members[0].Endpoint);
+        await resumed.HandshakeAsync(new ConnectRequest(0, 0, 40_000, holder.Session.SessionId, holder.Session.Password, false));
+        Assert.Equal(ErrorCode.Ok, (await resumed.CreateAsync("/lock", [], CreateMode.Ephemeral)).Header.Error);
+        Assert.InRange(await servers.MonitorAsync(0, "zk_num_alive_connections"), 2, 4096);
     }
 
     /// <summary>The clients send more data than fits in the heap, while the follower that the quorum depends on is paused.</summary>
@@ -203,6 +321,29 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
                     }
                 }
             }
+        }
+    }
+
+    private RawClient Keep(RawClient client)
+    {
+        _clients.Add(client);
+        return client;
+    }
+
+    /// <summary>Sets watches until the server rejects one.</summary>
+    private static async Task LeakAsync(RawClient client, bool restores)
+    {
+        using FrameBuffer requests = new();
+        for (bool isRejected = false; !isRejected; requests.Clear())
+        {
+            string[] paths = [.. Enumerable.Range(0, 200).Select(static _ => $"/leaked/{Guid.CreateVersion7()}")];
+            if (restores)
+                RawClient.WriteFrame(requests, 1, OpCode.SetWatches2, new SetWatches2(0, [], paths[..100], [], paths[100..150], paths[150..]));
+            else
+                Array.ForEach(paths, path => RawClient.WriteFrame(requests, 1, OpCode.Exists, new ExistsRequest(path, true)));
+            await client.SendBytesAsync(requests.WrittenMemory);
+            for (int i = 0; i < (restores ? 1 : paths.Length); i++)
+                isRejected |= (await client.ReadReplyAsync())!.Header.Error == ErrorCode.BadArguments;
         }
     }
 
