@@ -118,6 +118,9 @@ public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
                     return null;
                 if (reply.Error != ErrorCode.Ok)
                     throw ServerErrors.Of(reply.Error, "watch", root);
+
+                // Servers accept a watch on an unreadable root and withhold its events. This read reports the missing permission.
+                await operations.ExistsAsync(root, cancellationToken);
             }
 
             isWatching = true;

@@ -33,6 +33,11 @@ internal static class ServerErrors
             error, $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). {WriteRejectedCauses}", path),
         ErrorCode.BadArguments when operation == "set" && path.Value == RestoredHistory.IdentityPath => new CoordinationException(
             error, $"Cannot set {path}, because it is reserved for the identity of the ensemble. Use another znode.", path),
+        ErrorCode.BadArguments when operation is "watch" or "exists" or "get" or "children" => new CoordinationException(
+            error,
+            $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). The client has too many watches, or the "
+            + "response is too large. Dispose the watches and caches that you no longer use, or raise the server's limits.",
+            path),
         ErrorCode.InvalidAcl => new CoordinationException(
             error,
             $"The server rejected the ACL of the '{operation}' operation on {path} as invalid. Check its entries. "

@@ -8,6 +8,8 @@ internal sealed partial class ServerLog
 {
     public RuntimeLog Runtime => field ??= new RuntimeLog(logger, _throttle);
 
+    public MemoryLog Memory => field ??= new MemoryLog(logger, _throttle);
+
     [LoggerMessage(207, LogLevel.Warning,
         "Rejected {Remote}: sessions are being opened faster than the connection throttle allows (connectionMaxTokens)")]
     private static partial void LogSessionThrottled(ILogger logger, IPEndPoint remote);

@@ -8,13 +8,14 @@ namespace Coordination.Server.Operations;
 /// cannot overshoot. The limit applies only during validation: a committed transaction is always applied.
 /// </summary>
 /// <param name="limit">The limit for <see cref="DataTree.MemoryBytes"/>.</param>
-internal sealed class GrowthGuard(DataTree tree, long limit)
+internal sealed class GrowthGuard(DataTree tree, TreeLimit limit)
 {
     /// <summary>The error for a write that exceeds the memory limit. Read-only mode and a nearly full disk use the same code.</summary>
     public const ErrorCode RejectionCode = ErrorCode.NotReadOnly;
 
     private readonly Queue<(Zxid Zxid, long Bytes)> _proposed = new();
     private long _proposedBytes;
+    private long _reserveStart = limit.OwnBytes;
     private Zxid _zxid;
     private bool _inMulti;
 
@@ -22,7 +23,7 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     public Action? Rejected { get; init; }
 
     /// <summary>The memory that small ephemeral znodes and containers may use above the limit.</summary>
-    public GrowthReserve Reserve { get; init; } = new(0);
+    public GrowthReserve Reserve { get; } = new(limit);
 
     /// <summary>The number of bytes that the request being validated adds to the tree; negative if it frees memory.</summary>
     public long RequestBytes { get; private set; }
@@ -101,7 +102,12 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     private bool Accepts(long growth)
     {
         long size = tree.MemoryBytes + _proposedBytes + growth;
-        if (growth <= 0 || size <= limit || Reserve.TryGrant(excess: size - limit))
+        if (growth <= 0 || size <= limit.Bytes)
+            return true;
+
+        // A voter can report a limit that the tree already exceeds. The reserve then starts at the tree's size, so that locks keep working.
+        _reserveStart = Math.Max(limit.Bytes, Math.Min(_reserveStart, tree.MemoryBytes));
+        if (Reserve.TryGrant(excess: size - _reserveStart))
             return true;
 
         Rejected?.Invoke();

@@ -8,8 +8,7 @@ namespace Coordination.Server.Operations;
 /// Only the leader tracks how much each session uses, so an election resets those amounts. The limit on the whole reserve still holds after
 /// an election, because it is checked against the tree's actual size.
 /// </remarks>
-/// <param name="size">How far the tree may exceed its limit, in bytes.</param>
-internal sealed class GrowthReserve(long size)
+internal sealed class GrowthReserve(TreeLimit limit)
 {
     /// <summary>The maximum number of bytes that one znode may take from the reserve.</summary>
     public const int MaxZnodeBytes = 4096;
@@ -72,7 +71,7 @@ internal sealed class GrowthReserve(long size)
 
     /// <summary>Decides whether the request may leave the tree this many bytes above its limit.</summary>
     public bool TryGrant(long excess) =>
-        _isGranted = !_isDisqualified && excess <= size && _used.GetValueOrDefault(_session) + _requested <= size / Shares;
+        _isGranted = !_isDisqualified && excess <= limit.ReserveBytes && _used.GetValueOrDefault(_session) + _requested <= limit.ReserveBytes / Shares;
 
     private void Charge(long session, long bytes)
     {

@@ -18,6 +18,9 @@ internal sealed class Identities
     /// <summary>Above this number of identities, lookups use a hash set, because each read may look up every entry of a long ACL.</summary>
     private const int FewEnoughToCompare = 8;
 
+    private const int BytesPerIdentity = 100;
+    private const int OrdinaryBytes = 4 << 10;
+
     private Identity[] _list;
     private HashSet<Identity>? _set;
     private byte[]? _address;
@@ -54,6 +57,9 @@ internal sealed class Identities
     public AccessRules Rules { get; }
 
     public int Count => _list.Length;
+
+    /// <summary>The memory that the added identities need beyond what every connection may use.</summary>
+    public int ExcessBytes { get; private set; }
 
     /// <summary>Whether the connection bypasses all ACLs.</summary>
     public bool BypassesAcls { get; private set; }
@@ -146,6 +152,7 @@ internal sealed class Identities
 
         Array.Resize(ref _list, _list.Length + 1);
         _list[^1] = added;
+        ExcessBytes = Math.Max(0, (size * sizeof(char)) + (_list.Length * BytesPerIdentity) - OrdinaryBytes);
         if (_set is not null)
             _set.Add(added);
         else if (_list.Length > FewEnoughToCompare)

@@ -31,7 +31,7 @@ internal sealed class PendingChanges
         Rules = rules;
         Quotas = new QuotaGuard(tree, quotas, rules.EnforceQuota, Notices);
         Sequences = new SequenceWatch(Notices);
-        Growth = new GrowthGuard(tree, long.MaxValue);
+        Growth = new GrowthGuard(tree, new TreeLimit(long.MaxValue, 0));
         _acls = new PendingAcls(tree, _records);
         Digest = tree.Digest;
         CountEphemerals();

@@ -5,8 +5,8 @@ using Coordination.Server.Watches;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Adds a persistent or recursive watch. The znode need not exist, but if it does, the caller must be allowed to read it. Permissions are
-/// checked again for each event, because ACLs can change.
+/// Adds a persistent or recursive watch. The znode need not exist. As in Apache, adding the watch needs no permission, but each event
+/// needs READ.
 /// </summary>
 internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
 {
@@ -14,12 +14,6 @@ internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
     public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         AddWatchRequest add = request.Read<AddWatchRequest>();
-        if (add.Mode is AddWatchMode.Persistent or AddWatchMode.PersistentRecursive
-            && GetDataOperation.Find(add.Path, state, caller, out _) == ErrorCode.NoAuth)
-        {
-            return ErrorCode.NoAuth;
-        }
-
         bool? added = add.Mode switch
         {
             AddWatchMode.Persistent => state.Watches!.AddPersistent(caller.Watcher, add.Path),
@@ -81,14 +75,14 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
 
         // Check the limit for all watches up front, so that no watch has been registered if the request fails with BadArguments.
         long wanted = Cost(set.Data) + Cost(set.Exist) + Cost(set.Child) + (2 * Cost(set.Persistent)) + Cost(set.PersistentRecursive);
-        if (!state.Watches!.HasCapacity(caller.Watcher, wanted))
+        if (!state.Watches!.TryAdmit(caller.Watcher, wanted))
             return ErrorCode.BadArguments;
 
         bool complete = ForEach(set.Data, path => SetData(path, set.RelativeZxid, state, caller))
             && ForEach(set.Exist, path => SetExist(path, state, caller))
             && ForEach(set.Child, path => SetChild(path, set.RelativeZxid, state, caller))
-            && ForEach(set.Persistent, path => state.Watches!.AddPersistent(caller.Watcher, path))
-            && ForEach(set.PersistentRecursive, path => state.Watches!.AddRecursive(caller.Watcher, path));
+            && ForEach(set.Persistent, path => state.Watches!.AddAdmitted(caller.Watcher, path, WatcherType.Persistent))
+            && ForEach(set.PersistentRecursive, path => state.Watches!.AddAdmitted(caller.Watcher, path, WatcherType.PersistentRecursive));
         return complete ? ErrorCode.Ok : ErrorCode.MarshallingError;
     }
 
@@ -126,7 +120,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         else if (znode.Stat.Mzxid > seen)
             Report(WatchEventType.NodeDataChanged, path, znode, state, caller);
         else
-            state.Watches!.AddData(caller.Watcher, path);
+            state.Watches!.AddAdmitted(caller.Watcher, path, WatcherType.Data);
     }
 
     private static void SetExist(string path, CommittedState state, ICaller caller)
@@ -134,7 +128,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         if (state.Tree.Find(path) is { } znode)
             Report(WatchEventType.NodeCreated, path, znode, state, caller);
         else
-            state.Watches!.AddData(caller.Watcher, path);
+            state.Watches!.AddAdmitted(caller.Watcher, path, WatcherType.Data);
     }
 
     private static void SetChild(string path, long seen, CommittedState state, ICaller caller)
@@ -144,7 +138,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         else if (znode.Stat.Pzxid > seen)
             Report(WatchEventType.NodeChildrenChanged, path, znode, state, caller);
         else
-            state.Watches!.AddChild(caller.Watcher, path);
+            state.Watches!.AddAdmitted(caller.Watcher, path, WatcherType.Children);
     }
 
     private static void Report(WatchEventType type, string path, Znode znode, CommittedState state, ICaller caller)

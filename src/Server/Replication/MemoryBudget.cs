@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Divides a memory limit between the tree and the buffers. The tree gets only a third, because snapshots can double its memory: a learner
+/// Divides a memory limit between the tree, clients and buffers. The tree gets only a third, because snapshots can double its memory: a learner
 /// loads the leader's tree next to its own, and a snapshot in progress keeps the old value of each changed znode. Each buffer gets only a
 /// small fraction, because a buffer can take several times the size of its content: it grows by doubling, and the array pool keeps the
 /// outgrown arrays.
@@ -14,6 +14,9 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
 {
     /// <summary>The memory that a busy member needs besides the tree while it loads a snapshot. It does not scale with the limit.</summary>
     private const long FixedBytes = 64 << 20;
+
+    /// <summary>No server runs in less memory, so a lower limit does not reduce the number of connections and watches further.</summary>
+    private const long SmallestHeap = 128 << 20;
 
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
 
@@ -32,14 +35,19 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for the responses of one event loop iteration, and for the responses to one connection's queued reads.</summary>
     public long BurstBytes => Unit;
 
+    /// <summary>The limit for connections. Most of it is not on the heap: idle connections have no buffers, and TLS uses native memory.</summary>
+    public long ConnectionBytes => Math.Max(Limit, SmallestHeap) / 3;
+
     private long Unit => Math.Max(Limit / 64, 2L * MaxRequest);
 
     public static int Lower(int limit, long part) => (int)Math.Min(limit, part);
 
-    /// <summary>Returns the options with this budget's limits for the tree and the responses.</summary>
+    /// <summary>Returns the options with this budget's limits for the tree, watches, identities and responses.</summary>
     public ReplicaOptions Apply(ReplicaOptions options) => options with
     {
         MaxTreeBytes = TreeBytes,
+        Watches = options.Watches with { Bytes = Math.Max(Limit, SmallestHeap) / 6 },
+        MaxIdentityBytes = Unit,
         MaxOutputBytes = Math.Min(options.MaxOutputBytes, 8 * Unit),
         MaxQueuedOutputBytes = Lower(options.MaxQueuedOutputBytes, 8 * Unit),
         MaxEventBytes = Math.Min(options.MaxEventBytes, 8 * Unit),

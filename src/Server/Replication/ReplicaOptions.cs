@@ -74,6 +74,9 @@ internal sealed record ReplicaOptions
     /// <summary>The limit for the total size of a session's ephemeral paths, which must fit into its closeSession transaction.</summary>
     public long MaxEphemeralBytes { get; init; } = 0xfffff;
 
+    /// <summary>The limit for the sum of <see cref="Identities.ExcessBytes"/> over all connections.</summary>
+    public long MaxIdentityBytes { get; init; } = long.MaxValue;
+
     public WatchLimits Watches { get; init; } = new(PerWatcher: 100_000, Total: 10_000_000);
 
     /// <summary>Requests that take at least this long are reported in <see cref="ReplicaOutbox.SlowRequests"/>.</summary>

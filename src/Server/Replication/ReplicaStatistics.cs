@@ -1,3 +1,4 @@
+using Coordination.Server.Operations;
 using Coordination.Server.Sessions;
 using Coordination.Server.Statistics;
 
@@ -35,7 +36,9 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
     public long TreeBytes => applied.State.Tree.MemoryBytes;
 
     /// <summary>The limit for <see cref="TreeBytes"/>; 0 if there is none.</summary>
-    public long MaxTreeBytes => options.MaxTreeBytes == long.MaxValue ? 0 : options.MaxTreeBytes;
+    public long MaxTreeBytes => TreeLimit.Bytes == long.MaxValue ? 0 : TreeLimit.Bytes;
+
+    public TreeLimit TreeLimit { get; } = new(options.MaxTreeBytes, options.TreeReserveBytes);
 
     /// <summary>Request latencies in milliseconds, since the server started or since the last <see cref="Reset"/>.</summary>
     public Summary Latency => _latency;

@@ -24,6 +24,7 @@ internal sealed class MemberDriver
         _peer = replica.Ensemble ?? throw new InvalidOperationException("The server is not a member of an ensemble.");
         _snapshots = snapshots;
         _statusChanged = member.StatusChanged;
+        Memory = new VoterMemory(replica.Statistics.TreeLimit, _peer.Membership, log.Memory);
         Learners = new LearnerTransport(member.Poll, new LearnerInputs(post, log), member.Links);
         Peers = new PeerIO(new PeerIODependencies
         {
@@ -46,6 +47,8 @@ internal sealed class MemberDriver
     public LearnerTransport Learners { get; }
 
     public PeerIO Peers { get; }
+
+    public VoterMemory Memory { get; }
 
     public void BeginIteration(long now)
     {
@@ -72,6 +75,7 @@ internal sealed class MemberDriver
                 : new TransferOutcome(current.Status.Leader, null));
         }
 
+        Memory.FollowMembership();
         _snapshots.CheckStatus();
         if (current == _reported)
             return;

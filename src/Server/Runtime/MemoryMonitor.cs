@@ -12,7 +12,7 @@ internal sealed class MemoryMonitor(ReplicaStatistics statistics, ServerLog log)
     /// <summary>How far the tree must shrink below a threshold before that threshold is reported again.</summary>
     private const int MarginPercent = 5;
 
-    private readonly long _limit = statistics.MaxTreeBytes;
+    private long _limit;
     private long _checkedBytes;
     private long _rejected;
     private bool _hasWarned;
@@ -25,24 +25,36 @@ internal sealed class MemoryMonitor(ReplicaStatistics statistics, ServerLog log)
     public void Check()
     {
         long bytes = statistics.TreeBytes;
-        if (bytes != _checkedBytes && _limit > 0)
+        bool hasChanged = bytes != _checkedBytes || _limit != statistics.MaxTreeBytes;
+        (_checkedBytes, _limit) = (bytes, statistics.MaxTreeBytes);
+        if (hasChanged && _limit > 0)
             CheckSize(bytes);
-        _checkedBytes = bytes;
         if (_rejected == statistics.GrowthRejected)
             return;
 
         _rejected = statistics.GrowthRejected;
         log.GrowthRejected(_limit, _rejected);
+        NameSmallestVoter();
     }
 
     private static bool Reaches(long bytes, long limit, int percent) => bytes * 100.0 >= (double)limit * percent;
+
+    private void NameSmallestVoter()
+    {
+        if (statistics.TreeLimit.Smallest is { } voter)
+            log.Memory.BoundByVoter(voter);
+    }
 
     private void CheckSize(long bytes)
     {
         bool warns = Reaches(bytes, _limit, _hasWarned ? WarningPercent - MarginPercent : WarningPercent);
         bool isFull = Reaches(bytes, _limit, _isFull ? FullPercent - MarginPercent : FullPercent);
         if (warns && !_hasWarned)
+        {
             log.TreeLarge(bytes, _limit);
+            NameSmallestVoter();
+        }
+
         if (isFull && !_isFull)
             log.TreeNearlyFull(bytes, _limit);
         if (!warns && _hasWarned)

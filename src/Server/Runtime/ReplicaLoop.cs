@@ -28,6 +28,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     private readonly StatisticsThread _background;
     private readonly DiskReserveMonitor _reserve;
     private readonly MemoryMonitor _memory;
+    private readonly WatchMonitor _watches;
     private readonly SyncObserver _syncs;
     private readonly LogPipeline _log;
     private readonly SnapshotPipeline _snapshots;
@@ -44,6 +45,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         _background = new StatisticsThread(CheckDisk, dependencies.ReserveCheckInterval, PostBriefly);
         _reserve = new DiskReserveMonitor(dependencies.Reserve, PostBriefly, _background.Enqueue, dependencies.Log);
         _memory = new MemoryMonitor(replica.Statistics, dependencies.Log);
+        _watches = new WatchMonitor(replica, dependencies.Log.Memory);
         _syncs = new SyncObserver(dependencies.Log, dependencies.Metrics, dependencies.SlowSync, _reserve);
         _log = new LogPipeline(dependencies.Member?.Log ?? dependencies.Storage, PostBriefly, _syncs, ReplaceLoopThread);
         _snapshots = new SnapshotPipeline(replica, PostBriefly, _background.Enqueue, dependencies, _reserve, _log.EndFile);
@@ -158,6 +160,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
             return false;
 
         _memory.Check();
+        _watches.Check();
         _member?.EndIteration();
         if (_replica.Ensemble is { } peer)
             _dependencies.Metrics.Replication.Sample(peer, time.WallMilliseconds);
@@ -396,6 +399,9 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 
     /// <summary>Runs a consensus input, such as an election notification, on the loop.</summary>
     public void PostToMember(Action<ZabPeer> input) => Post(new LoopInput(LoopInputKind.Member, () => input(_replica.Ensemble!)));
+
+    /// <summary>Records the memory limit that another member has reported. Any thread may call it.</summary>
+    public void ReportMemoryLimit(long sid, long limit) => PostToMember(_ => _member!.Memory.Report(sid, limit));
 
     /// <summary>Closes the connections to the members that the <see cref="LinkGate"/> now blocks.</summary>
     public void CutBlocked() => PostToMember(_ => _member!.Peers.Traffic.CutBlocked());

@@ -5,6 +5,9 @@ namespace Coordination.Server.Watches;
 /// <summary>A table of either data watches or child watches. Lookups by path and by connection are equally fast.</summary>
 internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchStatistics statistics)
 {
+    /// <summary>A <see cref="WatchEntry"/> and its bucket.</summary>
+    private const long EntryBytes = 32;
+
     private readonly WatchedPaths _paths = new();
     private readonly WatchEntries _entries = new();
     private int _recursiveCount;
@@ -17,6 +20,8 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     public int Count => _entries.Count;
 
     public int PathCount => _paths.Count;
+
+    public long Bytes => (Count * EntryBytes) + _paths.Bytes;
 
     public void Add(Watcher watcher, string path, WatchModes mode)
     {

@@ -1,10 +1,16 @@
 namespace Coordination.Server.Watches;
 
-/// <summary>The limits on the number of watches. A watch that would exceed one is rejected before it uses memory.</summary>
+/// <summary>The limits on watches. A watch that would exceed one is rejected before it uses memory.</summary>
 /// <param name="PerWatcher">The limit for one connection.</param>
 /// <param name="Total">The limit for all connections together.</param>
-internal readonly record struct WatchLimits(int PerWatcher, int Total)
+/// <param name="Bytes">The limit for the memory of all watches.</param>
+internal readonly record struct WatchLimits(int PerWatcher, int Total, long Bytes = long.MaxValue)
 {
+    /// <summary>The number of watches that a connection gets even when their memory is full, so that it can wait for locks.</summary>
+    public const int Guaranteed = 16;
+
+    private const int TypicalBytes = 128;
+
     public static WatchLimits None => new(int.MaxValue, int.MaxValue);
 
     /// <summary>
@@ -12,6 +18,17 @@ internal readonly record struct WatchLimits(int PerWatcher, int Total)
     /// path can be a megabyte long.
     /// </summary>
     private const int BytesPerWatch = 256;
+
+    /// <summary>The number of watches to which one connection may grow while this fraction of the limit is in use.</summary>
+    /// <remarks>
+    /// The share shrinks as watches are added, so the largest connections are rejected first. If it were proportional to the free memory,
+    /// twenty leaking clients in a row would leave nothing. With the fourth power, a thousand leave 7%.
+    /// </remarks>
+    public double ShareAt(double fullness)
+    {
+        double free = Math.Max(0, 1 - fullness);
+        return Math.Max(Guaranteed, free * free * free * free * Bytes / TypicalBytes);
+    }
 
     /// <summary>The cost of a watch on this path toward the limits: 1, plus extra for a long path.</summary>
     public static int CostOf(string path) => 1 + SurplusOf(path.Length);

@@ -25,6 +25,20 @@ internal sealed class WatchTable
 
     public int Count => _data.Count + _child.Count;
 
+    /// <summary>The memory that all watches need.</summary>
+    public long Bytes => _data.Bytes + _child.Bytes;
+
+    /// <summary>The used fraction of <see cref="WatchLimits.Bytes"/> or of <see cref="WatchLimits.Total"/>, whichever is higher.</summary>
+    public double Fullness => Math.Max((double)Bytes / Limits.Bytes, (double)Cost / Limits.Total);
+
+    /// <summary>The last connection whose watch was rejected. The runtime clears it when it has logged that.</summary>
+    public Watcher? LastRejected { get; set; }
+
+    /// <summary>The name of the limit that caused the last rejection.</summary>
+    public string LastExceeded { get; private set; } = "";
+
+    private long Cost => Count + _data.Surplus + _child.Surplus;
+
     /// <summary>The number of data watches, which the <c>wchs</c> command reports.</summary>
     public int DataCount => _data.Count;
 
@@ -44,9 +58,23 @@ internal sealed class WatchTable
     /// <summary>Returns the path in a data table slot and adds its watchers to the list. Returns null if the slot is free.</summary>
     public string? DataPathAt(int slot, List<Watcher> into) => _data.PathAt(slot, into);
 
-    /// <summary>Whether a connection can add watches of this total cost (<see cref="WatchLimits.CostOf"/>).</summary>
-    public bool HasCapacity(Watcher watcher, long more) =>
-        watcher.WatchCost <= Limits.PerWatcher - more && Count + _data.Surplus + _child.Surplus <= Limits.Total - more;
+    /// <summary>Returns the newest path in the table that has most of a connection's watches. The connection must have a watch.</summary>
+    public string? ExamplePathOf(Watcher watcher) => watcher.DataWatches.Count >= watcher.ChildWatches.Count
+        ? _data.PathAt(watcher.DataWatches.First, watcher)
+        : _child.PathAt(watcher.ChildWatches.First, watcher);
+
+    /// <summary>Decides whether a connection may add watches of this total cost (<see cref="WatchLimits.CostOf"/>).</summary>
+    public bool TryAdmit(Watcher watcher, long more) => FindExceeded(watcher, more) is not { } limit || Reject(watcher, limit);
+
+    /// <summary>Adds a watch that <see cref="TryAdmit"/> has admitted.</summary>
+    public void AddAdmitted(Watcher watcher, string path, WatcherType type)
+    {
+        (WatchModes data, WatchModes child) = ModesOf(type)!.Value;
+        if (data != WatchModes.None)
+            _data.Add(watcher, path, data);
+        if (child != WatchModes.None)
+            _child.Add(watcher, path, child);
+    }
 
     /// <summary>Adds a one-shot watch for data and existence. Returns false, adding nothing, if it would exceed a limit.</summary>
     public bool AddData(Watcher watcher, string path) => Add(_data, watcher, path, WatchModes.Standard);
@@ -57,10 +85,10 @@ internal sealed class WatchTable
     /// <summary>Adds a persistent watch to both tables. Returns false, adding nothing, if it would exceed a limit.</summary>
     public bool AddPersistent(Watcher watcher, string path)
     {
-        if (!HasCapacity(watcher, 2 * WatchLimits.CostOf(path))
+        if (FindExceeded(watcher, 2 * WatchLimits.CostOf(path)) is { } limit
             && (_data.ModesOf(watcher, path) == WatchModes.None || _child.ModesOf(watcher, path) == WatchModes.None))
         {
-            return false;
+            return Reject(watcher, limit);
         }
 
         _data.Add(watcher, path, WatchModes.Persistent);
@@ -133,11 +161,38 @@ internal sealed class WatchTable
 
     private bool Add(PathWatches table, Watcher watcher, string path, WatchModes mode)
     {
-        if (!HasCapacity(watcher, WatchLimits.CostOf(path)) && table.ModesOf(watcher, path) == WatchModes.None)
-            return false;
+        if (FindExceeded(watcher, WatchLimits.CostOf(path)) is { } limit && table.ModesOf(watcher, path) == WatchModes.None)
+            return Reject(watcher, limit);
 
         table.Add(watcher, path, mode);
         return true;
+    }
+
+    /// <summary>Returns the name of the limit that more watches would exceed, or grants them and returns null.</summary>
+    private string? FindExceeded(Watcher watcher, long more)
+    {
+        const string Total = "coordination.maxWatches";
+        long wanted = watcher.WatchCost + more;
+        if (wanted > Limits.PerWatcher)
+            return "coordination.maxWatchesPerSession";
+        if (Cost + more > Limits.Total)
+            return Total;
+
+        // A client that only replaces its fired watches is not leaking, so it keeps its number of watches when the shares shrink.
+        if (wanted <= watcher.GrantedCost && Bytes < Limits.Bytes)
+            return null;
+        if (wanted > Limits.ShareAt(Fullness))
+            return Fullness > (double)Bytes / Limits.Bytes ? Total : "the memory limit";
+
+        watcher.GrantedCost = Math.Max(watcher.GrantedCost, wanted);
+        return null;
+    }
+
+    private bool Reject(Watcher watcher, string limit)
+    {
+        (LastRejected, LastExceeded) = (watcher, limit);
+        Statistics.Rejected++;
+        return false;
     }
 
     private static (WatchModes Data, WatchModes Child)? ModesOf(WatcherType type)

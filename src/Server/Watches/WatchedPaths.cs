@@ -6,12 +6,17 @@ namespace Coordination.Server.Watches;
 /// <summary>The set of watched paths in one table.</summary>
 internal sealed class WatchedPaths
 {
+    /// <summary>A slot, its bucket, and the header and padding of its text.</summary>
+    private const int PathBytes = 56;
+
     private readonly Slab<WatchedPath> _paths = new();
     private readonly SlabIndex<WatchedPath> _index;
 
     public WatchedPaths() => _index = new SlabIndex<WatchedPath>(_paths);
 
     public int Count => _paths.Count;
+
+    public long Bytes { get; private set; }
 
     /// <summary>One more than the highest slot number that a path can currently have.</summary>
     public int End => _paths.End;
@@ -34,6 +39,7 @@ internal sealed class WatchedPaths
         slot = _paths.Add();
         _paths[slot].Text = CompactText.ToBytes(path);
         _paths[slot].Hash = hash;
+        Bytes += PathBytes + _paths[slot].Text.Length;
         _index.Add(slot);
         return slot;
     }
@@ -41,6 +47,7 @@ internal sealed class WatchedPaths
     /// <summary>Removes a path that has no watches left.</summary>
     public void Remove(int slot)
     {
+        Bytes -= PathBytes + _paths[slot].Text.Length;
         _index.Remove(slot);
         _paths.Remove(slot);
     }

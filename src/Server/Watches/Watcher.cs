@@ -14,6 +14,9 @@ internal abstract class Watcher
     /// <summary>The watcher's total cost toward the limits: its number of data and child watches, plus extra for long paths.</summary>
     internal long WatchCost => (long)DataWatches.Count + DataWatches.Surplus + ChildWatches.Count + ChildWatches.Surplus;
 
+    /// <summary>The highest <see cref="WatchCost"/> that this watcher was granted.</summary>
+    internal long GrantedCost { get; set; }
+
     /// <summary>Whether the connection has opted in to <see cref="SiblingEvents"/>.</summary>
     internal bool WantsSiblings { get; set; }
 

@@ -26,6 +26,14 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     }
 
     [Fact]
+    public async Task Tracking_an_unreadable_root_fails_instead_of_staying_silent()
+    {
+        await WriteAsync("/config", "");
+        await Writer.SetAclAsync("/config", [new Acl(Permissions.Write, "world", "anyone")]);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => Writer.TryTrackChangesAsync(["/config"], static () => { }).AsTask());
+    }
+
+    [Fact]
     public async Task TakeChanges_returns_null_after_a_disconnect_because_changes_may_have_been_missed()
     {
         await using var link = Server.OpenLink();

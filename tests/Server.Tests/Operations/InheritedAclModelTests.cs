@@ -179,7 +179,7 @@ public sealed class InheritedAclModelTests
         if (expected == ErrorCode.NoNode)
             return;
 
-        Assert.Equal(expected, client.AddWatch(path, AddWatchMode.PersistentRecursive).Error);
+        Assert.Equal(ErrorCode.Ok, client.AddWatch(path, AddWatchMode.PersistentRecursive).Error);
         client.Call(OpCode.RemoveWatches, new RemoveWatchesRequest(path, WatcherType.Any));
         client.Send(OpCode.SetWatches, new SetWatches(-1, [path], [path], [path]));
         int events = 0;

@@ -1,12 +1,16 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
+using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Server.Tree;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 
@@ -111,6 +115,23 @@ public sealed class TreeMemoryLimitTests
         Assert.Equal(Limit, smaller.Replica.Statistics.TreeBytes);
         Assert.Equal(ErrorCode.NotReadOnly, client.Create("/new").Error);
         Assert.Equal(ErrorCode.Ok, client.Delete("/rest").Error);
+    }
+
+    [Fact]
+    public void Only_current_voters_lower_the_limit()
+    {
+        const string Others = "server.1=a:1:2\nserver.2=b:1:2\nserver.4=d:1:2:observer\n";
+        Membership members = new(QuorumConfiguration.Parse($"{Others}server.3=c:1:2\n"));
+        TreeLimit limit = new(long.MaxValue, 0);
+        VoterMemory voters = new(limit, members, new ServerLog(NullLogger.Instance, new MonotonicClock(new FakeTimeProvider())).Memory);
+        voters.Report(2, 364 << 20);
+        voters.Report(3, 214 << 20);
+        voters.Report(4, 100 << 20);
+        Assert.Equal(50 << 20, limit.Bytes);
+
+        members.Activate(QuorumConfiguration.Parse(Others).WithVersion(5));
+        voters.FollowMembership();
+        Assert.Equal(100 << 20, limit.Bytes);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Tree;
 
@@ -25,6 +26,20 @@ public sealed class TreeReserveTests
     }
 
     private long TreeBytes => _server.Replica.State.Tree.MemoryBytes;
+
+    [Fact]
+    public void Locks_keep_working_when_a_voter_reports_a_limit_that_the_tree_already_exceeds()
+    {
+        const int SmallerReserve = Reserve / 8;
+        _client.SetData("/rest", new byte[Limit / 2]);
+        long before = TreeBytes;
+        _server.Replica.Statistics.TreeLimit.Smallest = new VoterLimit(2, Limit / 10, SmallerReserve);
+
+        Assert.Equal(ErrorCode.NotReadOnly, _client.Create("/persistent").Error);
+        for (int i = 0; i < 100; i++)
+            _server.Connect().Create($"/lock{i}", mode: CreateMode.Ephemeral);
+        Assert.InRange(TreeBytes - before, SmallerReserve / 2, SmallerReserve);
+    }
 
     [Fact]
     public void Only_small_ephemeral_znodes_and_containers_may_use_the_memory_reserve()

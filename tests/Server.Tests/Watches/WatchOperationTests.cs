@@ -218,10 +218,10 @@ public sealed class WatchOperationTests
     [Theory]
     [InlineData(AddWatchMode.Persistent)]
     [InlineData(AddWatchMode.PersistentRecursive)]
-    public void AddWatch_requires_read_permission(AddWatchMode mode)
+    public void AddWatch_without_read_permission_is_accepted_but_sends_no_events(AddWatchMode mode)
     {
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);
-        Assert.Equal(ErrorCode.NoAuth, _client.AddWatch("/hidden", mode).Error);
+        Assert.Equal(ErrorCode.Ok, _client.AddWatch("/hidden", mode).Error);
         Assert.Equal(ErrorCode.MarshallingError, _client.AddWatch("/hidden", (AddWatchMode)7).Error);
         Assert.Equal(ErrorCode.Ok, _client.AddWatch("/none", mode).Error);
         _client.Create("/none", acl: [new(Permissions.Write, "world", "anyone")]);

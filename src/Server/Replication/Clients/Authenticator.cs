@@ -8,6 +8,7 @@ internal sealed class Authenticator(ReplicaContext context, ConnectionTable conn
 {
     public void AddCredentials(ClientLink link, int xid, ref JuteReader reader)
     {
+        int before = link.Identities.ExcessBytes;
         bool accepted;
         try
         {
@@ -18,6 +19,9 @@ internal sealed class Authenticator(ReplicaContext context, ConnectionTable conn
             accepted = false;
         }
 
+        if (!TryKeepIdentities(link, before))
+            return;
+
         replies.SendOutOfBand(link, new ReplyHeader(xid, 0, accepted ? ErrorCode.Ok : ErrorCode.AuthFailed));
         if (!accepted)
             Fail(link, "the credentials were rejected");
@@ -25,6 +29,7 @@ internal sealed class Authenticator(ReplicaContext context, ConnectionTable conn
 
     public void ContinueSasl(ClientLink link, int xid, ref JuteReader reader)
     {
+        int before = link.Identities.ExcessBytes;
         SaslStep step;
         try
         {
@@ -35,6 +40,9 @@ internal sealed class Authenticator(ReplicaContext context, ConnectionTable conn
             connections.CloseMalformed(link, malformed.Message);
             return;
         }
+
+        if (!TryKeepIdentities(link, before))
+            return;
 
         // As in Apache, a failure is reported as SessionClosedRequireAuth if SASL is required, and as AuthFailed otherwise.
         ErrorCode error = step.Accepted ? ErrorCode.Ok
@@ -49,6 +57,18 @@ internal sealed class Authenticator(ReplicaContext context, ConnectionTable conn
     {
         replies.SendOutOfBand(link, new ReplyHeader(xid, 0, ErrorCode.SessionClosedRequireAuth));
         Close(link, "a request arrived before the required authentication");
+    }
+
+    /// <summary>Closes the connection if its new identity does not fit. It sends no AuthFailed, because clients would never retry.</summary>
+    private bool TryKeepIdentities(ClientLink link, int bytesBefore)
+    {
+        int growth = link.Identities.ExcessBytes - bytesBefore;
+        connections.IdentityBytes += growth;
+        if (growth == 0 || connections.IdentityBytes <= context.Options.MaxIdentityBytes)
+            return true;
+
+        Close(link, $"{link.RemoteAddress} has too many or too long credentials: the identities of all connections exceed their memory limit");
+        return false;
     }
 
     private void Fail(ClientLink link, string detail)

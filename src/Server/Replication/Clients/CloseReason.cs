@@ -49,4 +49,7 @@ internal enum CloseReason
 
     /// <summary>One transaction produced too many watch events. The client receives the missed events when it reconnects.</summary>
     Flooded,
+
+    /// <summary>The watches of a reconnecting client exceed a limit. The client tries another server.</summary>
+    WatchesRejected,
 }

@@ -12,9 +12,13 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     /// <summary>The connections in the order they were accepted, including those that wait to be closed.</summary>
     public IReadOnlyCollection<ClientLink> All => _links.Values;
 
+    /// <summary>The sum of <see cref="Operations.Identities.ExcessBytes"/> over the open connections.</summary>
+    public long IdentityBytes { get; set; }
+
     public void Add(ClientLink link)
     {
         link.Statistics.EstablishedAt = context.Time.WallMilliseconds;
+        IdentityBytes += link.Identities.ExcessBytes;
         _links.Add(link.Id, link);
         context.Statistics.Connections = _links.Count;
     }
@@ -80,6 +84,7 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
             return;
 
         context.Statistics.StaleRequestsDropped += link.Queue.Waiting;
+        IdentityBytes -= link.Identities.ExcessBytes;
         link.MarkClosed();
         applied.State.Watches!.RemoveAll(link);
         if (link.Session is { } session && TryGet(session.Id, out ClientLink? bound) && ReferenceEquals(bound, link))

@@ -10,7 +10,11 @@ namespace Coordination.Server.Replication;
 /// </summary>
 internal sealed class SessionQueue
 {
+    /// <summary>A longer array is only rented, or every connection that once sent a burst would keep one.</summary>
+    private const int MaxKeptEntries = 64;
+
     private Entry[] _entries = [];
+    private Entry[] _kept = [];
     private int _head;
     private int _pending;
     private int _pendingSyncs;
@@ -186,15 +190,26 @@ internal sealed class SessionQueue
         _head = (_head + 1) & (_entries.Length - 1);
         Count--;
         Totals!.Outstanding--;
+        if (Count == 0 && _entries.Length > MaxKeptEntries)
+            Replace(_kept);
     }
 
     private void Grow()
     {
-        var larger = new Entry[Math.Max(4, _entries.Length * 2)];
+        int length = Math.Max(4, _entries.Length * 2);
+        Entry[] larger = length > MaxKeptEntries ? ArrayPool<Entry>.Shared.Rent(length) : new Entry[length];
         for (int i = 0; i < Count; i++)
             larger[i] = _entries[(_head + i) & (_entries.Length - 1)];
-        _entries = larger;
-        _head = 0;
+        Replace(larger);
+    }
+
+    private void Replace(Entry[] entries)
+    {
+        if (_entries.Length > MaxKeptEntries)
+            ArrayPool<Entry>.Shared.Return(_entries, clearArray: Count > 0);
+        else
+            Array.Clear(_kept = _entries);
+        (_entries, _head) = (entries, 0);
     }
 
     private readonly record struct Entry(EntryKind Kind, byte[]? Frame, int Length, long ReceivedAt, ErrorCode Rejection, long ResponseBytes);

@@ -12,7 +12,7 @@ namespace Coordination.Server.Replication;
 /// With a per-minute limit, deletions are spread evenly. Without one they are immediate, and a scan also starts whenever many containers
 /// have been added, so that containers do not accumulate however fast clients create them.
 /// </remarks>
-internal sealed class ContainerReaper(ReplicaOptions options)
+internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
 {
     /// <summary>The number of znodes checked per loop iteration, which takes at most a few milliseconds.</summary>
     private const int Slice = 4096;
@@ -53,7 +53,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     public long MaxNeverUsed(DataTree tree, bool hasData)
     {
         long configured = options.ContainerMaxNeverUsedMilliseconds;
-        return !hasData && tree.MemoryBytes > options.MaxTreeBytes
+        return !hasData && tree.MemoryBytes > limit.Bytes
             ? Math.Min(configured > 0 ? configured : long.MaxValue, options.ContainerCheckIntervalMilliseconds)
             : configured;
     }

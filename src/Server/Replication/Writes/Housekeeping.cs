@@ -24,7 +24,7 @@ internal sealed class Housekeeping(
 
     private const string OnRequest = "expired on request";
 
-    private ContainerReaper _reaper = new(context.Options);
+    private ContainerReaper _reaper = new(context.Options, context.Statistics.TreeLimit);
     private Zxid _batchEnd;
     private long _checkedAt;
 
@@ -60,7 +60,7 @@ internal sealed class Housekeeping(
     public void BeginLeading()
     {
         sessions.RenewAll();
-        _reaper = new ContainerReaper(context.Options);
+        _reaper = new ContainerReaper(context.Options, context.Statistics.TreeLimit);
         _reaper.Start(context.Now);
         _batchEnd = Zxid.Zero;
         foreach (long owner in applied.State.Tree.Indexes.SessionsWithEphemerals())

@@ -28,7 +28,11 @@ internal sealed class LearnerCaller(long session, Identities identities) : ICall
 /// </summary>
 internal sealed class LearnerRelay
 {
+    private const int EntryBytes = 100;
+    private const int MaxAddedBytes = 1 << 20;
+
     private readonly Dictionary<long, (byte[] Raw, LearnerCaller Caller)> _callers = [];
+    private int _addedBytes;
 
     public int Count => _callers.Count;
 
@@ -41,8 +45,18 @@ internal sealed class LearnerRelay
             return known.Caller;
 
         var caller = new LearnerCaller(session, Identities.Forwarded(rules, QuorumPacketView.ReadAuthInfo(identities)));
-        if (isKept && identities.Length <= Identities.MaxBytes)
-            _callers[session] = (identities.ToArray(), caller);
+        if (!isKept || identities.Length > Identities.MaxBytes)
+            return caller;
+
+        // Sessions outlive their connections, so the learner's limits do not bound this cache. Active callers are simply decoded again.
+        if (_addedBytes > MaxAddedBytes)
+        {
+            _callers.Clear();
+            _addedBytes = 0;
+        }
+
+        _addedBytes += EntryBytes + identities.Length;
+        _callers[session] = (identities.ToArray(), caller);
         return caller;
     }
 

@@ -98,9 +98,8 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         {
             MaxEphemeralBytes = context.Options.MaxEphemeralBytes,
             Budget = new EntryBudget(context.Options.MaxBufferBytes, (context.Peer as ZabPeer)?.SizeLimit),
-            Growth = new GrowthGuard(state.Tree, context.Options.MaxTreeBytes)
+            Growth = new GrowthGuard(state.Tree, context.Statistics.TreeLimit)
             {
-                Reserve = new GrowthReserve(context.Options.TreeReserveBytes),
                 Rejected = () => context.Statistics.GrowthRejected++,
             },
             Ensemble = context.Peer is ZabPeer ensemble ? new LedEnsemble(ensemble) : null,

@@ -26,6 +26,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
             && !link.AwaitsSession
             && !link.IsHeld
             && !IsThrottled(link)
+            && !MultipliesIdentities(link)
             && client.Unread < limits.PauseReadingAt
             && link.WaitingReads < limits.MaxWaitingReads
             && link.WaitingBytes < limits.MaxWaitingBytes
@@ -103,6 +104,9 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     }
 
     public void Clear() => _stalled.Clear();
+
+    /// <summary>Each forwarded write carries a copy of its connection's identities, so a connection with large ones may not pipeline.</summary>
+    private static bool MultipliesIdentities(ClientLink link) => link.Outstanding != 0 && link.Identities.ExcessBytes > 0;
 
     private static bool IsIdleWithSmallRequest(ConnectedClient client) =>
         client.Link.Outstanding == 0 && (!client.Connection.TryPeekWord(out int length) || length <= TrafficLimits.SmallRequest);

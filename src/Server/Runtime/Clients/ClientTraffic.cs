@@ -32,6 +32,7 @@ internal sealed class ClientTraffic
     private readonly List<ClientConnection> _served = [];
     private readonly TrafficTimer _timer = new();
     private readonly AdmissionControl _admission;
+    private readonly ConnectionBudget _connections;
     private readonly Backpressure _backpressure;
     private readonly ReplyBudget _replies;
     private readonly ReceiveBudget _receiving;
@@ -54,6 +55,7 @@ internal sealed class ClientTraffic
         _post = post;
         Revocations = new RevocationGuard(replica, dependencies.Log);
         _admission = new AdmissionControl(replica, dependencies);
+        _connections = new ConnectionBudget(replica, dependencies);
         _backpressure = new Backpressure(replica, _limits, _timer, post);
         replica.ResponseBudget = _replies = new ReplyBudget(replica.Statistics, _limits, dependencies.Clock);
         _receiving = new ReceiveBudget(_limits.MaxReceivingBytes);
@@ -110,7 +112,16 @@ internal sealed class ClientTraffic
         _clients.Add(client.Link.Id, client);
         _deadlines.Add(client);
         _metrics.ConnectionOpened();
-        if (connection.Read())
+        _connections.Add(client);
+
+        // Evict the oldest connection instead of the new one, so that silent connections cannot keep clients and probes out.
+        while (_connections.IsExceeded && _deadlines.TakeOldestSessionless() is { } oldest)
+        {
+            _connections.ReportRejected(oldest, Clients);
+            Abort(oldest);
+        }
+
+        if (!client.IsClosed && connection.Read())
             Receive(client);
     }
 
@@ -254,7 +265,7 @@ internal sealed class ClientTraffic
 
             if (client.ReservedBytes > 0)
                 _receiving.Release(client);
-            if (!_admission.Admit(client, frame, _timer.Now))
+            if (!Admit(client, frame))
             {
                 Close(client);
                 return false;
@@ -270,6 +281,9 @@ internal sealed class ClientTraffic
                 return false;
         }
     }
+
+    private bool Admit(ConnectedClient client, ReadOnlySpan<byte> frame) =>
+        _admission.Admit(client, frame, _timer.Now) && (client.SentHandshake || _connections.TryAdmit(client, frame, Clients));
 
     private void Stall(ConnectedClient client)
     {
@@ -469,6 +483,7 @@ internal sealed class ClientTraffic
     {
         client.IsClosed = true;
         _clients.Remove(client.Link.Id);
+        _connections.Remove(client);
         _admission.Release(client, inFlight: 0);
         _receiving.Release(client);
         _slowReaders.Remove(client);

@@ -35,6 +35,19 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
             _sessionless.Remove(client.Sessionless);
     }
 
+    /// <summary>The connection that has been open longest without a handshake, or null. The caller disconnects it.</summary>
+    public ConnectedClient? TakeOldestSessionless()
+    {
+        while (_sessionless.First is { Value: var client })
+        {
+            _sessionless.RemoveFirst();
+            if (!client.SentHandshake)
+                return client;
+        }
+
+        return null;
+    }
+
     /// <summary>Enumerates the connections that have missed a deadline. The caller disconnects each.</summary>
     public IEnumerable<ConnectedClient> TakeOverdue()
     {

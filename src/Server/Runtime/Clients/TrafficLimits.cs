@@ -67,6 +67,9 @@ internal sealed record TrafficLimits
     /// <summary>The most bytes reserved for partly received large requests. See <see cref="ReceiveBudget"/>.</summary>
     public long MaxReceivingBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The most memory for connections. See <see cref="ConnectionBudget"/>.</summary>
+    public long MaxConnectionBytes { get; init; } = long.MaxValue;
+
     /// <summary>The largest request that counts as small. Every ping and handshake is smaller.</summary>
     public const int SmallRequest = 1 << 10;
 
@@ -88,6 +91,7 @@ internal sealed record TrafficLimits
     public TrafficLimits Within(MemoryBudget budget) => this with
     {
         MaxBytesInFlight = budget.InFlightBytes,
+        MaxConnectionBytes = budget.ConnectionBytes,
         MaxReceivingBytes = budget.ReceivingBytes,
         MaxTotalUnread = MaxTotalUnread == long.MaxValue ? MaxTotalUnread : Math.Min(MaxTotalUnread, budget.UnreadBytes),
         MaxIterationOutput = MemoryBudget.Lower(MaxIterationOutput, budget.BurstBytes),

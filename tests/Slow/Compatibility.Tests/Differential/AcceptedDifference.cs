@@ -22,8 +22,6 @@ internal sealed record AcceptedDifference(string Request, Func<MaskedResponse, M
         new("flags 9 in a multi", static (apache, coordination) => apache.Error == ErrorCode.Ok && coordination.Error == ErrorCode.MarshallingError),
         new(
             "null ACL in a multi", static (apache, coordination) => apache.Error == ErrorCode.Ok && coordination.Error == ErrorCode.MarshallingError),
-        new("addWatch without the right", static (apache, coordination) => apache.Error == ErrorCode.Ok && coordination.Error == ErrorCode.NoAuth),
-        new("addWatch without the right, recursive", static (apache, coordination) => apache.Error == ErrorCode.Ok && coordination.Error == ErrorCode.NoAuth),
         new(
             "checkWatches of type 5",
             static (apache, coordination) => apache.Error == ErrorCode.MarshallingError && coordination.Error == ErrorCode.NoWatcher),
