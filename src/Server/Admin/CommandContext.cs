@@ -3,6 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
+using Coordination.Server.Network.PeerChecks;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Sessions;
@@ -84,6 +85,11 @@ internal sealed class CommandContext(
 
     /// <summary>The warnings and errors that the server has logged, or null if they are not kept.</summary>
     public RecentProblems? Problems { get; init; }
+
+    /// <summary>The check of the other voters, or null for a standalone server.</summary>
+    public PeerCheck? PeerCheck { get; init; }
+
+    public SessionPasswords Passwords => replica.Passwords;
 
     public long UptimeMilliseconds => clock.Milliseconds - _startedAt;
 

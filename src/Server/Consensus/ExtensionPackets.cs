@@ -4,7 +4,7 @@ namespace Coordination.Server.Consensus;
 
 /// <summary>
 /// Coordination's extensions to the quorum protocol. They are sent only to Coordination servers (see <see cref="LearnerInfo.IsOwn"/>), and
-/// carry no data unless stated.
+/// carry no data unless stated. Type 0x140 is taken by the peer check, which never reaches the consensus core.
 /// </summary>
 internal static class ExtensionPackets
 {

@@ -2,15 +2,18 @@ using System.Globalization;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Election;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
 using Coordination.Server.Network.Ensemble;
+using Coordination.Server.Network.PeerChecks;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Sessions;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Hosting;
@@ -67,6 +70,11 @@ internal sealed class Member : IAsyncDisposable
         _gate = environment.Gate;
         _statusChanged = environment.StatusChanged;
         _addresses = new OwnAddresses(environment);
+        Check = new PeerCheck(Settings.Sid, environment.Loggers.CreateLogger("Coordination.Server"), environment.Time)
+        {
+            Introduce = Introduce,
+            Faulted = error => _loop!.Failed(error),
+        };
         _elections = new Elections(ElectionOptionsOf(), log, environment.Time);
     }
 
@@ -79,6 +87,8 @@ internal sealed class Member : IAsyncDisposable
     public TlsCertificates? Certificates => _security.Certificates;
 
     public ZabOptions Settings { get; }
+
+    public PeerCheck Check { get; }
 
     /// <summary>Opens the data directories if the options make this server a member.</summary>
     /// <returns>Null for a standalone server.</returns>
@@ -161,6 +171,7 @@ internal sealed class Member : IAsyncDisposable
         ConfigurationChanged = (committed, proposed) =>
         {
             _elections.SetConfiguration(committed, proposed);
+            Check.SetMembers(committed);
             _ports?.Follow(proposed ?? committed);
         },
         MaxData = _maxData,
@@ -168,11 +179,15 @@ internal sealed class Member : IAsyncDisposable
 
     /// <summary>Opens the ports for other members. Call it before the event loop starts and sends its first vote.</summary>
     /// <exception cref="IOException">A port cannot be bound.</exception>
-    public async Task StartAsync(ReplicaLoop loop, CancellationToken cancellationToken)
+    public async Task StartAsync(ReplicaLoop loop, CoordinationServerOptions options, SessionPasswords passwords, CancellationToken cancellationToken)
     {
         _loop = loop;
         _elections.Attach(loop, Members, _proposed);
-        _ports = new MemberPorts(_options, loop.Learners!, _elections, _addresses, _log);
+
+        // Session 0 never exists, so its password shows which secret is in use and opens nothing.
+        SharedSettings shared = SharedSettings.Of(Settings.Sid, options, passwords.AreKeyed ? passwords.For(0) : null);
+        Check.Start(new PeerProbe(shared, _security, _elections.Resolver.ConnectAsync), Members);
+        _ports = new MemberPorts(_options, loop.Learners!, _elections, _addresses, Check, _log);
         await _ports.OpenAsync(loop.Failed, cancellationToken);
         _ports.Follow(_proposed ?? Members);
         _elections.StartHeartbeats(loop, Settings.HeartbeatTimeout);
@@ -198,6 +213,7 @@ internal sealed class Member : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _gate.OnChange(null);
+        Check.Stop();
         if (_ports is not null)
             await _ports.DisposeAsync();
         if (_loop?.Learners is { } learners)
@@ -207,6 +223,7 @@ internal sealed class Member : IAsyncDisposable
         }
 
         await _elections.DisposeAsync();
+        await Check.DisposeAsync();
         Store.StopRecording();
     }
 
@@ -234,6 +251,12 @@ internal sealed class Member : IAsyncDisposable
         + $"previous member list (version {Members.Version:x}) applies, not the list in '{_options.ConfigurationFile}'. To use the list in "
         + $"that file instead, stop all members and, on each, delete the '.dynamic.next' file next to it. Acknowledged writes can be lost "
         + $"if a quorum of that list does not have the latest data");
+
+    private void Introduce(long voter) => _loop!.PostToMember(peer =>
+    {
+        if (peer.Election.State is PeerState.Following or PeerState.Leading)
+            peer.Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, voter, peer.Votes.Stamp(ElectionResponse.To(peer.Election, voter))));
+    });
 
     private void CutBlocked()
     {
@@ -279,6 +302,7 @@ internal sealed class Member : IAsyncDisposable
     private ElectionTransportOptions ElectionOptionsOf() => new()
     {
         MyId = _options.Own!.Id,
+        Observer = Check,
         ConnectTimeout = _options.ElectionConnectTimeout,
         HandshakeTimeout = _options.ElectionHandshakeTimeout ?? (_tick * _options.SyncLimit),
         BindAttempts = _options.ElectionBindAttempts,

@@ -1,8 +1,10 @@
 using System.Net;
+using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network.Ensemble;
+using Coordination.Server.Network.PeerChecks;
 using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Threading;
 
@@ -12,8 +14,8 @@ namespace Coordination.Server.Hosting;
 /// Opens the quorum, election and observer master ports. Other members may dial any address of this member's host name, so this class
 /// listens on all of those addresses that belong to this machine, or on every interface (<c>quorumListenOnAllIPs</c>).
 /// </summary>
-internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport learners, Elections elections, OwnAddresses addresses, ServerLog log)
-    : IAsyncDisposable
+internal sealed class MemberPorts(
+    EnsembleOptions options, LearnerTransport learners, Elections elections, OwnAddresses addresses, PeerCheck check, ServerLog log) : IAsyncDisposable
 {
     private readonly ShutdownScope _scope = new();
     private QuorumAddress _current = options.Own!.Addresses[0];
@@ -72,6 +74,13 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
 
     private string HostOf(QuorumMember own) => options.ListenOnAllAddresses ? $"{WildcardAddress.Address}" : own.Addresses[0].Host;
 
+    private async Task CheckLoopbackAsync(QuorumMember own, IPAddress[] local)
+    {
+        IEnumerable<string> others = options.Members!.Members.Where(member => member.Id != own.Id).Select(static member => member.Addresses[0].Host);
+        if (await addresses.ExplainLoopbackAsync(HostOf(own), local, others, _scope.Stopping) is { } problem)
+            check.ReportLoopback(problem);
+    }
+
     private void BindInBackground(QuorumMember own, Action<Exception>? refused, Action<Exception> failed) => _scope.Run(async () =>
     {
         try
@@ -101,6 +110,7 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
 
         foreach (IPAddress ip in local)
             await elections.ListenAsync(new IPEndPoint(ip, own.Addresses[0].ElectionPort), cancellationToken);
+        _scope.Run(() => CheckLoopbackAsync(own, local));
 
         void Bind(IPEndPoint endpoint, bool isForObservers)
         {
@@ -111,6 +121,10 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
             catch (IOException e) when (refused is not null)
             {
                 refused(e);
+            }
+            catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
+            {
+                throw new IOException($"{e.Message.TrimEnd('.')}. Check that no other running server has the id {own.Id} (myid).", e.InnerException);
             }
         }
     }

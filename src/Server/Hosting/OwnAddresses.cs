@@ -24,10 +24,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
     {
         try
         {
-            // Stop waiting on cancellation, because not every platform can cancel a DNS lookup.
-            IPAddress[] all = IPAddress.TryParse(host, out IPAddress? literal)
-                ? [literal]
-                : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
+            IPAddress[] all = await ResolveAsync(host, cancellationToken);
             return (Array.FindAll(all, IsLocal), $"it resolves to {Describe(all)}, which is not an address of this machine");
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
@@ -56,6 +53,39 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
             await Task.Delay(TimeSpan.FromMilliseconds(pause), TimeProvider.System, cancellationToken);
         }
     }
+
+    /// <summary>
+    /// Explains why members on other machines cannot reach a host name that resolves only to loopback here, as Debian's
+    /// <c>/etc/hosts</c> arranges. Returns null otherwise. An explicit loopback host is deliberate, for example for a local proxy.
+    /// </summary>
+    public async Task<string?> ExplainLoopbackAsync(string host, IPAddress[] local, IEnumerable<string> others, CancellationToken cancellationToken)
+    {
+        bool isExplicit = IPAddress.TryParse(host, out _) || host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        if (isExplicit || !Array.TrueForAll(local, IPAddress.IsLoopback))
+            return null;
+
+        foreach (string other in others)
+        {
+            try
+            {
+                if (!Array.Exists(await ResolveAsync(other, cancellationToken), IPAddress.IsLoopback))
+                {
+                    return $"Its name '{host}' resolves to the loopback address {Describe(local)} on its own machine, so it listens only there, "
+                        + $"where '{other}' cannot reach it. Correct /etc/hosts, or set quorumListenOnAllIPs=true, and restart it.";
+                }
+            }
+            catch (Exception e) when (e is SocketException or ArgumentException)
+            {
+                // The peer check reports a member whose name does not resolve.
+            }
+        }
+
+        return null;
+    }
+
+    // Stop waiting on cancellation, because not every platform can cancel a DNS lookup.
+    private async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken) =>
+        IPAddress.TryParse(host, out IPAddress? literal) ? [literal] : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
 
     private static string Describe(IPAddress[] addresses) =>
         string.Join(", ", addresses.Select(static ip => $"{ip}").Order(StringComparer.Ordinal));

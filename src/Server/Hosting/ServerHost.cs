@@ -59,7 +59,7 @@ internal sealed class ServerHost : IAsyncDisposable
             disk.Started();
 
             poll = UsesPolling(options) ? new PollingThread(SleepingClock(clock), options.SpinOf(_member is not null)) : null;
-            CommandContext context = new(replica, _storage, options, _metrics, clock, _log.Mask) { Problems = problems };
+            CommandContext context = new(replica, _storage, options, _metrics, clock, _log.Mask) { Problems = problems, PeerCheck = _member?.Check };
             _loop = new ReplicaLoop(replica, new ReplicaLoopDependencies
             {
                 Storage = _storage,
@@ -273,7 +273,7 @@ internal sealed class ServerHost : IAsyncDisposable
         if (options.Security.SkipAccessLists)
             _log.AccessListsSkipped();
         if (_member is not null)
-            await _member.StartAsync(_loop, cancellationToken);
+            await _member.StartAsync(_loop, options, Context.Passwords, cancellationToken);
         _isRunning = true;
         _loop.Start();
         new StatusMeter(_metrics.Meter, Status).Publish();

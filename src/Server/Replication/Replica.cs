@@ -73,6 +73,8 @@ internal sealed class Replica : IPeerEvents
         _delivery.DescribeTree();
     }
 
+    public SessionPasswords Passwords => _context.Options.Passwords;
+
     public ReplicaOutbox Outbox => _context.Outbox;
 
     public ReplicaStatistics Statistics => _context.Statistics;

@@ -3,6 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Network.PeerChecks;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Admin;
@@ -17,7 +18,8 @@ internal static class DiagCommand
     private const long RecentMilliseconds = 5 * 60_000;
 
     public static string Write(CommandContext server, ServerStatus status) => string.Concat(
-        Problems(server, status).Concat(server.Ensemble is { } peer ? Ensemble(peer) : []).Concat(Settings(server))
+        Problems(server, status).Concat(server.Ensemble is { } peer ? Ensemble(peer, server) : [])
+            .Concat(server.PeerCheck is { } check ? Checks(check) : []).Concat(Settings(server))
             .Select(static line => string.Create(CultureInfo.InvariantCulture, $"{line.Key}\t{line.Value}\n")));
 
     private static IEnumerable<(string Key, string Value)> Problems(CommandContext server, ServerStatus status)
@@ -35,8 +37,13 @@ internal static class DiagCommand
         }
     }
 
-    private static IEnumerable<(string Key, string Value)> Ensemble(ZabPeer peer)
+    private static IEnumerable<(string Key, string Value)> Ensemble(ZabPeer peer, CommandContext server)
     {
+        yield return ("id", $"{peer.Options.Sid}");
+        if ((peer.Membership.Committed.Find(peer.Options.Sid) ?? server.Options.Ensemble.Own) is { } own)
+            yield return ("own_address", $"{own.Addresses[0].Quorum}:{own.Addresses[0].ElectionPort}");
+        if (server.Endpoint is { } endpoint)
+            yield return ("client_port", $"{endpoint.Port}");
         if (peer.Guard.Identity is { IsCommitted: true } identity)
             yield return ("ensemble_id", identity.Id.ToString("N"));
         foreach (QuorumMember member in peer.Membership.Committed.Members)
@@ -47,6 +54,20 @@ internal static class DiagCommand
         {
             yield return ("in_sync", string.Join(',', peer.Learners.Where(static learner => learner.Stage >= LearnerStage.Synchronized)
                 .Select(static learner => learner.Link.Sid).Append(peer.Options.Sid).Distinct().Order()));
+        }
+    }
+
+    private static IEnumerable<(string Key, string Value)> Checks(PeerCheck check)
+    {
+        if (check.LoopbackProblem is { } problem)
+            yield return ("loopback_address", problem);
+        foreach ((long server, string text) in check.Duplicates.Read())
+            yield return ($"duplicate_id.{server}", text);
+        foreach (VoterStatus voter in check.Read())
+        {
+            yield return ($"peer.{voter.Server}", $"{voter.Verdict.ToString().ToLowerInvariant()}\t{voter.Reason}".TrimEnd());
+            foreach ((string setting, string text) in voter.Differences)
+                yield return ($"differs.{voter.Server}.{setting}", text);
         }
     }
 

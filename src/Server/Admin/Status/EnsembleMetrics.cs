@@ -3,12 +3,13 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Network.PeerChecks;
 
 namespace Coordination.Server.Admin;
 
 internal static class EnsembleMetrics
 {
-    public static void Add(MetricList metrics, ZabPeer peer, ReplicationLatency latency)
+    public static void Add(MetricList metrics, ZabPeer peer, ReplicationLatency latency, PeerCheck? check)
     {
         if (peer.Status.IsEstablished)
             AddRole(metrics, peer);
@@ -30,6 +31,13 @@ internal static class EnsembleMetrics
         metrics.Detailed("proposal_latency", latency.Proposal);
         metrics.Detailed("quorum_ack_latency", latency.QuorumAck);
         metrics.Detailed("commit_propagation_latency", latency.Commit);
+        foreach (VoterStatus voter in check?.Read() ?? [])
+        {
+            string key = voter.Server.ToString(CultureInfo.InvariantCulture);
+            metrics.Gauge("peer_check_verified", voter.Verdict == Verdict.Verified ? 1 : 0, key);
+            metrics.Gauge("peer_check_failed", voter.Verdict == Verdict.Failed ? 1 : 0, key);
+            metrics.Gauge("peer_settings_differing", voter.Differences.Count, key);
+        }
     }
 
     private static void AddRole(MetricList metrics, ZabPeer peer)

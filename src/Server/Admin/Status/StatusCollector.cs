@@ -25,7 +25,7 @@ internal static class StatusCollector
         metrics.Text("version", ServerVersion.Full);
         metrics.Text("server_state", server.Mode);
         if (server.Ensemble is { } peer)
-            EnsembleMetrics.Add(metrics, peer, server.Metrics.Replication);
+            EnsembleMetrics.Add(metrics, peer, server.Metrics.Replication, server.PeerCheck);
         metrics.Gauge("ready", notReady is null ? 1 : 0);
         metrics.Gauge("uptime", server.UptimeMilliseconds);
         if (server.HoldRemaining is { } hold)

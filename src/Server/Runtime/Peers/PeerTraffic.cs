@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Network;
+using Coordination.Server.Network.PeerChecks;
 using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Peers;
@@ -240,6 +241,12 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
                 continue;
             }
 
+            if (packet.Type == PeerProbe.PacketType && peer is { HasReceivedPacket: false, Link.IsIncoming: true })
+            {
+                AnswerCheck(peer);
+                return false;
+            }
+
             peer.HasReceivedPacket = true;
             parts.Peer.Receive(peer.Link, packet);
             if (packet.Type == QuorumPacketType.Snapshot)
@@ -248,6 +255,14 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
 
         return false;
+    }
+
+    /// <summary>Answers a peer check in any role, without the consensus core, and closes the connection.</summary>
+    private void AnswerCheck(ConnectedPeer peer)
+    {
+        PeerProbe.WritePacket(peer.Link.Output, parts.Peer.Options.Sid);
+        peer.Link.Close = LinkCloseReason.Refused;
+        Flush(peer);
     }
 
     /// <summary>Disconnects a peer whose first byte starts an unexpected TLS or SASL handshake. A quorum packet starts with 0.</summary>
