@@ -73,6 +73,7 @@ internal sealed class Member : IAsyncDisposable
         Check = new PeerCheck(Settings.Sid, environment.Loggers.CreateLogger("Coordination.Server"), environment.Time)
         {
             Introduce = Introduce,
+            MemoryLimitReceived = (voter, limit) => _loop!.ReportMemoryLimit(voter, limit),
             Faulted = error => _loop!.Failed(error),
         };
         _elections = new Elections(ElectionOptionsOf(), log, environment.Time);

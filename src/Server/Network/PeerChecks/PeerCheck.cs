@@ -35,8 +35,8 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
     private QuorumConfiguration? _members;
     private PeerProbe? _probe;
 
-    /// <summary>Receives a voter's settings after each check.</summary>
-    public Action<SharedSettings>? SettingsReceived { get; init; }
+    /// <summary>Receives a voter's id and its memory limit in bytes after each check.</summary>
+    public Action<long, long>? MemoryLimitReceived { get; init; }
 
     /// <summary>Sends a notification to a new voter. Two servers that joined separately would otherwise not meet before an election.</summary>
     public Action<long>? Introduce { get; init; }
@@ -222,7 +222,8 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
         {
             SharedSettings settings = await _probe!.CheckElectionPortAsync(member, _scope.Aborting);
             _scope.Stopping.ThrowIfCancellationRequested();
-            SettingsReceived?.Invoke(settings);
+            if (settings.MemoryLimit is { } limit)
+                MemoryLimitReceived?.Invoke(member.Id, limit);
             health.Compared(_probe.Own.Compare(settings));
             await _probe.CheckQuorumPortAsync(member, _scope.Aborting);
             health.Verified();
