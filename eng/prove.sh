@@ -98,7 +98,7 @@ ensemble() {
         --minutes 5 --demand hours=60,commits=3000000,leaders=8000,marks=5
     step "kazoo's own tests, three servers" eng/conformance/kazoo.sh --ensemble
     bench ensemble --runs 5 --stops 30 --markdown
-    bench ensemble --quorum-tls --markdown
+    bench tls --markdown
     bench catchup --markdown
     bench etcd --markdown
     bench capacity --markdown

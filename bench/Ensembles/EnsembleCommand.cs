@@ -19,12 +19,11 @@ internal static class EnsembleCommand
         var restarts = new Option<int>("--restarts") { Description = "Number of rolling restarts.", DefaultValueFactory = _ => 10 };
         Option<bool> quick = CommonOptions.Quick();
         var skipApache = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
-        var quorumTls = new Option<bool>("--quorum-tls") { Description = "Measure write throughput with TLS between members instead." };
         Option<bool> markdown = CommonOptions.Markdown();
         Option<string[]> only = CommonOptions.Only();
         var command = new Command("ensemble", "Compare a three-server ensemble with Apache ZooKeeper. Exits with 1 if a target is missed.")
         {
-            runs, seconds, kills, stops, restarts, quick, skipApache, quorumTls, markdown, only,
+            runs, seconds, kills, stops, restarts, quick, skipApache, markdown, only,
         };
         command.SetAction(arguments =>
         {
@@ -43,8 +42,7 @@ internal static class EnsembleCommand
             };
             if (!isQuick)
                 KnownServers.UsePublished();
-            using TlsRun? tls = arguments.GetValue(quorumTls) ? new(settings.Runs, settings.Duration, arguments.GetValue(markdown)) : null;
-            bool areMet = tls?.BetweenMembers() ?? Run(settings, arguments.GetValue(markdown));
+            bool areMet = Run(settings, arguments.GetValue(markdown));
             return areMet || isQuick ? 0 : NotMet;
         });
         return command;

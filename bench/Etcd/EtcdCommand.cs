@@ -24,7 +24,10 @@ internal static class EtcdCommand
             using EnsembleProcesses ensemble = KnownServers.CoordinationEnsemble();
             using var cluster = new EtcdCluster(EnsembleProcesses.Size);
             var table = new Table(
-                "Three members (medians)", "Workload", "Metric", KnownServers.CoordinationName, $"etcd {cluster.Version}", "Ratio", "Generator CPU");
+                "Three members (medians)", "Workload", "Metric", KnownServers.CoordinationName, $"etcd {cluster.Version}", "Ratio", "Generator CPU")
+            {
+                ConsoleOnly = [KnownServers.CoordinationName, $"etcd {cluster.Version}", "Generator CPU"],
+            };
             AddLoadRows(table, ensemble.AwaitAll(), cluster, arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             AddFailoverRows(table, ensemble, new EtcdLoad(cluster), arguments.GetValue(runs));
             table.Show();

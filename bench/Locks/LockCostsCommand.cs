@@ -54,7 +54,10 @@ internal static class LockCostsCommand
         await client.CreateAsync(Probe);
         var table = new Table(
             "The cost of one lock cycle (medians)", "Workload", "Cycles/s", redis.Server.Name, "Ratio",
-            "Requests", "Transactions", "Fsyncs", "Client CPU µs", "Server CPU µs", "One write, µs");
+            "Requests", "Transactions", "Fsyncs", "Client CPU µs", "Server CPU µs", "One write, µs")
+        {
+            ConsoleOnly = ["Cycles/s", redis.Server.Name, "Ratio", "Client CPU µs", "Server CPU µs", "One write, µs"],
+        };
         foreach (LockWorkload workload in workloads)
         {
             // When every cycle uses a new lock name, also measure a lower bound: creating and deleting the same znodes without lock logic.

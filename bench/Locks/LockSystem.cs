@@ -19,11 +19,14 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
     public ServerProcess Server => server;
 
     /// <summary>The SDK on a Coordination or Apache ZooKeeper server.</summary>
-    public static LockSystem Sdk(ServerProcess server) => new(server, () =>
+    public static LockSystem Sdk(ServerProcess server) => new(server, () => Wrap(CoordinationClient.Create(server.EndPoint.ToString())));
+
+    /// <summary>The SDK on an ensemble, with the clients spread over its members. The caller disposes the ensemble instead of the result.</summary>
+    public static LockSystem Sdk(InitEnsemble ensemble)
     {
-        var client = CoordinationClient.Create(server.EndPoint.ToString());
-        return new LockClient(async name => await client.CreateLock($"/locks/{name}").AcquireAsync(), client.Dispose);
-    });
+        int clients = 0;
+        return new(ensemble.AwaitLeader(), () => Wrap(ensemble.Connect(ensemble.Servers[clients++ % ensemble.Servers.Count])));
+    }
 
     /// <summary>DistributedLock.Redis. A durable server fsyncs every write.</summary>
     public static LockSystem Redis(bool isDurable)
@@ -55,4 +58,7 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
     public LockClient Connect() => connect();
 
     public void Dispose() => server.Dispose();
+
+    private static LockClient Wrap(CoordinationClient client) =>
+        new(async name => await client.CreateLock($"/locks/{name}").AcquireAsync(), client.Dispose);
 }

@@ -7,9 +7,9 @@ namespace Coordination.Bench.Locks;
 /// <summary>`locks`: compares the SDK's lock with DistributedLock on Redis and PostgreSQL. The exit code is 1 if a target is missed.</summary>
 internal static class LocksCommand
 {
-    private const int Redis = 1;
-    private const int DurableRedis = 2;
-    private const int PostgreSql = 3;
+    private const int Redis = 2;
+    private const int DurableRedis = 3;
+    private const int PostgreSql = 4;
 
     private static readonly (LockWorkload Workload, int Peer, double Target)[] Rows =
     [
@@ -54,12 +54,16 @@ internal static class LocksCommand
         using LockSystem redis = LockSystem.Redis(isDurable: false);
         using LockSystem durableRedis = LockSystem.Redis(isDurable: true);
         using LockSystem postgreSql = LockSystem.PostgreSql();
-        LockSystem[] systems = [coordination, redis, durableRedis, postgreSql];
-        var table = new Table("Lock cycles per second (medians)",
+        using InitEnsemble ensemble = InitEnsemble.Coordination(usesTls: true);
+        LockSystem[] systems = [coordination, LockSystem.Sdk(ensemble), redis, durableRedis, postgreSql];
+        var table = new Table("Lock cycles per second, divided by each peer's (medians)",
         [
-            "Workload", .. systems.Select(static system => system.Server.Name), "Ratio", "Longest wait in ms, in the same order",
-            Table.TargetColumn, Table.MetColumn,
-        ]);
+            "Workload", "Coordination", "Cycles/s", .. systems[Redis..].Select(static system => system.Server.Name),
+            "Longest wait, in the same order", Table.TargetColumn, Table.MetColumn,
+        ])
+        {
+            ConsoleOnly = ["Cycles/s"],
+        };
         bool isMet = true;
         foreach ((LockWorkload workload, int peer, double target) in Rows.Where((_, index) => rows.Contains(index + 1)))
         {
@@ -77,16 +81,15 @@ internal static class LocksCommand
             double[] rates = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.PerSecond)))];
             double ratio = rates[0] / rates[peer];
             isMet &= ratio >= target;
-            table.Add(
+            double[] waits = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.LongestWait.TotalSeconds)))];
+            string[] Cells(int own) =>
             [
-                workload.Title,
-                .. rates.Select(Table.Number),
-                $"{Table.Ratio(ratio)} {systems[peer].Server.Name}",
-                string.Join(" / ", results.Select(static result =>
-                    $"{Trials.MedianOf(result.Select(static run => run.LongestWait.TotalMilliseconds)):N0}")),
-                Table.Ratio(target),
-                ratio >= target ? "yes" : "NO",
-            ]);
+                Table.Number(rates[own]),
+                .. rates[Redis..].Select(rate => Table.Ratio(rates[own] / rate)),
+                string.Join(" / ", waits[Redis..].Select(wait => Table.Ratio(waits[own] / wait))),
+            ];
+            table.Add([workload.Title, "Standalone", .. Cells(0), $"{Table.Ratio(target)} {systems[peer].Server.Name}", ratio >= target ? "yes" : "NO"]);
+            table.Add([workload.Title, "Three members, TLS", .. Cells(1), "", ""]);
         }
 
         return (table, isMet);

@@ -40,7 +40,10 @@ internal sealed record ResultRow
 
     public string Note { get; init; } = "";
 
-    public double Ratio => Coordination / Apache;
+    /// <summary>Whether the result is itself a ratio, of two measurements of Coordination.</summary>
+    public bool IsRatio { get; init; }
+
+    public double Ratio => IsRatio ? Coordination : Coordination / Apache;
 
     /// <summary>Whether the target is capped, because not even a server that does no work could reach it.</summary>
     public bool IsCapped => Kind == TargetKind.AtLeastTimesApache && Stub * ShareOfStub < Threshold * Apache;

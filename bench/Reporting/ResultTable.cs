@@ -13,7 +13,10 @@ internal static class ResultTable
     {
         var table = new Table(
             title, "Workload", "Metric", KnownServers.CoordinationName, KnownServers.ApacheName, "Ratio", beside,
-            Table.TargetColumn, Table.MetColumn, "Notes");
+            $"Ratio to the {beside.ToLowerInvariant()}", Table.TargetColumn, Table.MetColumn, "Notes")
+        {
+            ConsoleOnly = [KnownServers.CoordinationName, KnownServers.ApacheName, beside, "Notes"],
+        };
         foreach (ResultRow row in rows)
         {
             table.Add(
@@ -21,8 +24,9 @@ internal static class ResultTable
                 row.MetricName,
                 Number(row.Coordination),
                 Number(row.Apache),
-                double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio),
+                Table.Ratio(row.Ratio),
                 Number(row.Stub),
+                Table.Ratio(row.Coordination / row.Stub),
                 DescribeTarget(row),
                 row.IsMeasured ? (row.IsMet ? "yes" : "NO") : "not measured",
                 row.Note);
@@ -35,7 +39,10 @@ internal static class ResultTable
     public static Table Beside(string otherProduct, IEnumerable<ResultRow> rows, string title)
     {
         var table = new Table(
-            title, "Workload", "Metric", KnownServers.CoordinationName, otherProduct, "Ratio", Table.TargetColumn, Table.MetColumn);
+            title, "Workload", "Metric", KnownServers.CoordinationName, otherProduct, "Ratio", Table.TargetColumn, Table.MetColumn)
+        {
+            ConsoleOnly = [KnownServers.CoordinationName, otherProduct],
+        };
         foreach (ResultRow row in rows)
             table.Add(row.WorkloadName, row.MetricName, Number(row.Coordination), Number(row.Apache), Table.Ratio(row.Ratio), DescribeTarget(row), row.IsMet ? "yes" : "NO");
         return table;
@@ -48,7 +55,7 @@ internal static class ResultTable
     /// <summary>Formats a row as one line of progress output.</summary>
     public static string Line(ResultRow row) =>
         $"{row.WorkloadName}, {row.MetricName}: {Number(row.Coordination)}, Apache {Number(row.Apache)}, stub {Number(row.Stub)}, "
-        + $"{(double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio))} {DescribeTarget(row)}: {(row.IsMet ? "met" : "NOT MET")}";
+        + $"{Table.Ratio(row.Ratio)} {DescribeTarget(row)}: {(row.IsMet ? "met" : "NOT MET")}";
 
     private static string DescribeTarget(ResultRow row) => row.Kind switch
     {

@@ -16,6 +16,9 @@ internal sealed class Table(string title, params string[] columns)
 
     public string Title { get; } = title;
 
+    /// <summary>Further columns that the documentation omits. It states each absolute figure once, and only ratios elsewhere.</summary>
+    public string[] ConsoleOnly { get; init; } = [];
+
     public void Add(params string[] row) => _rows.Add(row);
 
     public void Show()
@@ -38,7 +41,7 @@ internal sealed class Table(string title, params string[] columns)
     /// <summary>Formats the table for the documentation, without the Target and Met columns.</summary>
     public string ToMarkdown()
     {
-        int[] shown = [.. Enumerable.Range(0, columns.Length).Where(i => columns[i] is not (TargetColumn or MetColumn))];
+        int[] shown = [.. Enumerable.Range(0, columns.Length).Where(i => columns[i] is not (TargetColumn or MetColumn) && !ConsoleOnly.Contains(columns[i]))];
         var text = new StringBuilder();
         AppendRow(i => columns[i]);
         AppendRow(i => IsNumeric(i) ? "---:" : "---");

@@ -33,6 +33,7 @@ internal static class SnapshotRun
             {
                 WorkloadName = string.Create(CultureInfo.InvariantCulture, $"set {Sessions}x{Pipeline} during a snapshot of {Znodes:#,0} znodes"),
                 MetricName = "p99 slowdown factor",
+                IsRatio = true,
                 Coordination = during.Median / without.Median,
                 Kind = TargetKind.AtMost,
                 Threshold = 3,

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Coordination.Bench.Ensembles;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 

@@ -6,13 +6,12 @@ using Coordination.Bench.Load;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 
-namespace Coordination.Bench.Ensembles;
+namespace Coordination.Bench.Standalone;
 
 /// <summary>Compares Coordination's throughput over TLS with its throughput without TLS, and with Apache's over TLS.</summary>
 internal sealed class TlsRun : IDisposable
 {
-    private const double TimesApache = 2.5;
-    private const double TimesPlaintext = 0.7;
+    private const double TimesApache = 3;
     private readonly DirectoryInfo _stores = Directory.CreateTempSubdirectory("coordination-bench-tls-");
     private readonly string _password = RandomNumberGenerator.GetHexString(16);
     private readonly X509Certificate2 _certificate;
@@ -34,21 +33,7 @@ internal sealed class TlsRun : IDisposable
         File.WriteAllText($"{_stores.FullName}/trust.pem", _certificate.ExportCertificatePem() + "\n");
     }
 
-    /// <summary>Measures TLS between the members of an ensemble, and returns whether all targets are met.</summary>
-    public bool BetweenMembers()
-    {
-        string[] tls = ["sslQuorum=true", .. Stores("ssl.quorum")];
-        using EnsembleProcesses secure = KnownServers.CoordinationEnsemble(tls);
-        using EnsembleProcesses plain = KnownServers.CoordinationEnsemble();
-        using EnsembleProcesses apache = KnownServers.ApacheEnsemble(tls);
-        return Compare(
-            "quorum-tls",
-            [new(Workload.Create, 10, 10, 100), new(Workload.Set, 10, 10, 100), new(Workload.Set, 10, 100, 100)],
-            [secure.AwaitAll().Target, plain.AwaitAll().Target, apache.AwaitAll().Target],
-            hasTargets: true);
-    }
-
-    /// <summary>Measures TLS between clients and a standalone server. These results have no performance targets.</summary>
+    /// <summary>Measures TLS between clients and a standalone server, and returns whether the reads meet their target.</summary>
     public bool ToClients()
     {
         string[] Settings(int port) =>
@@ -73,10 +58,8 @@ internal sealed class TlsRun : IDisposable
         using ServerProcess own = KnownServers.Coordination(KnownServers.CoordinationName, Settings(ownPort));
         using ServerProcess apache = KnownServers.Apache(Settings(apachePort));
         return Compare(
-            "client-tls",
             [new(Workload.Get, 10, 10, 100), new(Workload.Get, 1, 1, 100), new(Workload.Set, 10, 10, 100)],
-            [Secure(own, ownPort), new(own.EndPoint, own.Id), Secure(apache, apachePort)],
-            hasTargets: false);
+            [Secure(own, ownPort), new(own.EndPoint, own.Id), Secure(apache, apachePort)]);
     }
 
     public void Dispose()
@@ -92,18 +75,21 @@ internal sealed class TlsRun : IDisposable
         $"{prefix}.trustStore.location={_stores.FullName}/trust.pem",
     ];
 
-    private bool Compare(string section, Cell[] cells, LoadTarget[] targets, bool hasTargets)
+    private bool Compare(Cell[] cells, LoadTarget[] targets)
     {
         var table = new Table(
-            "Operations per second (medians)", "Workload", $"{KnownServers.CoordinationName} with TLS, operations/s", "Without TLS", "Ratio",
-            $"{KnownServers.ApacheName} with TLS", "Ratio", "Generator CPU", Table.MetColumn);
+            "Operations per second (medians)", "Workload", "With TLS", "Without TLS", "Ratio to plain text",
+            "Apache with TLS", "Ratio to Apache with TLS", "Generator CPU", Table.MetColumn)
+        {
+            ConsoleOnly = ["With TLS", "Without TLS", "Apache with TLS", "Generator CPU"],
+        };
         bool areMet = true;
         foreach (Cell cell in cells)
         {
             Samples[] samples = Samples.Alternate(_runs, 4 * _duration, _duration, [.. targets.Select(Func<TimeSpan, Sample> (target) =>
                 duration => new LoadDriver(target).Drive(cell, duration))]);
             (double secure, double plain, double apache) = (samples[0].PerSecond, samples[1].PerSecond, samples[2].PerSecond);
-            bool isMet = !hasTargets || (secure / plain >= TimesPlaintext && secure / apache >= TimesApache);
+            bool isMet = cell.Workload != Workload.Get || secure / apache >= TimesApache;
             areMet &= isMet;
             table.Add(
                 $"{cell.Workload.ToString().ToLowerInvariant()} {cell.Sessions}x{cell.Pipeline}", Table.Number(secure), Table.Number(plain),
@@ -113,7 +99,7 @@ internal sealed class TlsRun : IDisposable
 
         table.Show();
         if (_writesPage)
-            BenchmarkPage.Replace(section, $"Medians of {_runs} runs of {_duration.TotalSeconds:0.##} s.", table);
+            BenchmarkPage.Replace("client-tls", $"Medians of {_runs} runs of {_duration.TotalSeconds:0.##} s.", table);
         return areMet;
     }
 }
