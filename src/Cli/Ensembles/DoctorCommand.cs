@@ -63,7 +63,8 @@ internal sealed class DoctorCommand : CliCommand
             new() { Timeout = options.ConnectTimeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
         List<Finding> findings =
         [
-            .. EnsembleChecks.Run(status), .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
+            .. EnsembleChecks.Run(status), .. await ReachabilityCheck.RunAsync(status, cancellationToken), .. EnsembleChecks.NextFailure(status),
+            .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
             .. SecurityChecks.Certificates(status, options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
             .. SecurityChecks.AdminUsers(status), .. SettingChecks.Run(status),
         ];

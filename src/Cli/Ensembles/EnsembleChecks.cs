@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
@@ -12,7 +13,7 @@ internal static class EnsembleChecks
         if (answering.Length > 0 && !status.HasQuorum)
         {
             yield return new(Severity.Error, "quorum", "No server is part of a quorum, so writes fail.",
-                "Start a majority of the voters, and check that they reach each other's quorum and election ports.");
+                "A majority of the voters must be running, and must reach each other's quorum and election ports.");
         }
 
         if (answering is [{ Role: ServerRole.Standalone }])
@@ -31,6 +32,24 @@ internal static class EnsembleChecks
 
         foreach (Finding finding in status.Configuration is { } configuration ? Members(status, configuration) : [])
             yield return finding;
+    }
+
+    /// <summary>Reports what could keep the ensemble from surviving the failure of a member.</summary>
+    public static IEnumerable<Finding> NextFailure(EnsembleStatus status)
+    {
+        foreach (EnsembleRisk risk in EnsembleRisks.Find(status))
+            yield return new(risk.IsSevere ? Severity.Error : Severity.Warning, risk.Check, risk.Message, risk.Advice);
+
+        FaultTolerance tolerance = FaultTolerance.Of(status);
+        if (status.HasQuorum && tolerance.Failures is null)
+            yield return new(Severity.Note, "skipped", tolerance.Summary, "Run the check where it can reach all members.");
+        if (status.Leader is not null && tolerance.Failures == 0)
+            yield return new(Severity.Warning, "tolerance", tolerance.Summary, "Resolve the other findings before you stop a working voter.");
+        if (EnsembleRisks.Unverified(tolerance) is { } unverified)
+        {
+            yield return new(Severity.Note, "peers", unverified,
+                "A voter is verified shortly after it starts, if it runs Coordination 0.3 or later, allows mntr or diag, and answers the tool.");
+        }
     }
 
     private static IEnumerable<Finding> Members(EnsembleStatus status, QuorumConfiguration configuration)

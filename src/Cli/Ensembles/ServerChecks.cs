@@ -15,12 +15,6 @@ internal static class ServerChecks
     public static IEnumerable<Finding> Run(EnsembleServer server)
     {
         string name = server.Address;
-        if (server.Role == ServerRole.Unreachable)
-        {
-            yield return new(Severity.Error, "reachability", $"{name} did not answer. {server.Problem}",
-                "Start the server, or check its address, the firewall and the TLS options.");
-        }
-
         foreach (Finding finding in ServerReport.Findings(server))
             yield return finding;
 

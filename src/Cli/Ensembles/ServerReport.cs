@@ -9,6 +9,8 @@ namespace Coordination.Cli.Ensembles;
 /// </summary>
 internal static class ServerReport
 {
+    private const string ConnectionLimitEvent = "203";
+
     public static IEnumerable<Finding> Findings(EnsembleServer server)
     {
         bool isOut = server.Role is ServerRole.NotServing or ServerRole.ReadOnly;
@@ -31,6 +33,9 @@ internal static class ServerReport
                 isOut ? Severity.Error : entry.IsError ? Severity.Warning : Severity.Note, isOut ? "serving" : "log",
                 $"{server.Address}: {entry.Text}", entry.Source);
         }
+
+        foreach (Entry entry in Entries(server).Where(static entry => entry.Event == ConnectionLimitEvent))
+            yield return new(Severity.Warning, "connections", $"{server.Address}: {entry.Text}", entry.Source);
     }
 
     /// <summary>Replaces the SDK's generic description of each server's problem with the cause that the server itself reports.</summary>
@@ -48,7 +53,10 @@ internal static class ServerReport
             ? string.Join(' ', log.Select(static cause => cause.Text))
             : server.Diagnostics.GetValueOrDefault("not_ready");
 
-    private static Entry[] Log(EnsembleServer server)
+    /// <summary>The entries that can explain why a server is not serving.</summary>
+    private static Entry[] Log(EnsembleServer server) => [.. Entries(server).Where(static entry => entry.Event != ConnectionLimitEvent)];
+
+    private static Entry[] Entries(EnsembleServer server)
     {
         List<Entry> entries = [];
         while (server.Diagnostics.GetValueOrDefault($"log.{entries.Count}")?.Split('\t', 4) is [var level, var id, var age, var text])
@@ -56,11 +64,11 @@ internal static class ServerReport
             string when = uint.TryParse(age, NumberStyles.None, CultureInfo.InvariantCulture, out uint milliseconds)
                 ? $"{Formats.Duration(TimeSpan.FromMilliseconds(milliseconds))} ago"
                 : "long ago";
-            entries.Add(new(level == "error", $"{text.TrimEnd('.')}.", $"The server logged this {when} as event {id}."));
+            entries.Add(new(id, level == "error", $"{text.TrimEnd('.')}.", $"The server logged this {when} as event {id}."));
         }
 
         return [.. entries];
     }
 
-    private sealed record Entry(bool IsError, string Text, string Source);
+    private sealed record Entry(string Event, bool IsError, string Text, string Source);
 }

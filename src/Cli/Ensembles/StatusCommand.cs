@@ -1,11 +1,12 @@
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
 internal sealed class StatusCommand()
-    : CliCommand("status", "Show the role, zxid, lag and latency of every server.", "coordination status --server zk1:2181,zk2:2181,zk3:2181")
+    : CliCommand("status", "Show each server's state, and how many more may fail.", "coordination status --server zk1:2181,zk2:2181,zk3:2181")
 {
     public override string Remarks => """
         Lag is the number of transactions that a server is behind the leader. Latency is its average and longest time to answer a request.
@@ -31,6 +32,8 @@ internal sealed class StatusCommand()
             split = await SplitCheck.RunAsync(call, client, status, cancellationToken);
         }
 
+        FaultTolerance tolerance = FaultTolerance.Of(status);
+        EnsembleRisk[] risks = EnsembleRisks.Find(status);
         if (call.Json)
         {
             call.Output.Json(new
@@ -38,14 +41,22 @@ internal sealed class StatusCommand()
                 status.HasQuorum,
                 Leader = status.Leader?.Address,
                 LeaderId = status.Leader?.Id,
-                Servers = status.Servers.Select(ToJson),
+                FaultTolerance = split is null ? tolerance.Failures : null,
+                UnverifiedVoters = tolerance.Unverified,
+                Risks = risks.Select(static risk => new { risk.Check, risk.Message, risk.Advice }),
+                Servers = status.Servers.Select(server => ToJson(status, server)),
             });
         }
         else
         {
-            call.Output.Table(["ID", "SERVER", "ROLE", "ZXID", "LAG", "LATENCY", "CONNS", "ZNODES"], status.Servers.Select(ToRow));
-            foreach (EnsembleServer server in status.Servers.Where(static server => server.Problem is not null))
-                call.Output.Warning($"{server.Address}: {server.Problem}");
+            call.Output.Table(
+                ["ID", "SERVER", "ROLE", "ZXID", "LAG", "LATENCY", "CONNS", "ZNODES"], status.Servers.Select(server => ToRow(status, server)));
+            foreach (string problem in await DescribeProblemsAsync(status, cancellationToken))
+                call.Output.Warning(problem);
+            foreach (EnsembleRisk risk in risks)
+                call.Output.Warning(risk.ToString());
+            if (status.HasQuorum && split is null)
+                call.Output.Note($"{tolerance.Summary} {EnsembleRisks.Unverified(tolerance)}".TrimEnd());
         }
 
         foreach (QuorumMember member in NotAsked(status))
@@ -63,11 +74,17 @@ internal sealed class StatusCommand()
                 ExitCodes.CheckFailed, "No server is part of a quorum. A majority of the voters must be running and reach each other.");
     }
 
-    private static object ToJson(EnsembleServer server) => new
+    private static Task<string[]> DescribeProblemsAsync(EnsembleStatus status, CancellationToken cancellationToken) => Task.WhenAll(
+        status.Servers.Where(static server => server.Problem is not null).Select(async server => server.Role == ServerRole.Unreachable
+            ? $"{server.Address}: {server.Problem} {await ReachabilityCheck.AdviseAsync(status, server, cancellationToken)}"
+            : $"{server.Address}: {server.Problem}"));
+
+    private static object ToJson(EnsembleStatus status, EnsembleServer server) => new
     {
         server.Id,
         server.Address,
         server.Role,
+        IsVoter = MemberReports.IsVoter(status, server),
         Zxid = server.Zxid?.ToString(),
         server.Lag,
         AverageLatencyMs = server.AverageLatency?.TotalMilliseconds,
@@ -81,7 +98,7 @@ internal sealed class StatusCommand()
         server.Problem,
     };
 
-    private static IReadOnlyList<string?> ToRow(EnsembleServer server) =>
+    private static IReadOnlyList<string?> ToRow(EnsembleStatus status, EnsembleServer server) =>
     [
         Number(server.Id),
         server.Address,
@@ -89,6 +106,7 @@ internal sealed class StatusCommand()
         {
             ServerRole.NotServing => "not serving",
             ServerRole.ReadOnly => "read-only",
+            _ when MemberReports.FollowsWithoutVote(status, server) => "non-voter",
             var role => role.ToString().ToLowerInvariant(),
         },
         server.Zxid?.ToString() ?? "-",

@@ -54,7 +54,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         }));
         return new()
         {
-            Servers = [.. complete.OrderBy(static server => server.Id ?? long.MaxValue)
+            Servers = [.. complete.Select(StatusReplies.WithReportedId).OrderBy(static server => server.Id ?? long.MaxValue)
                 .ThenBy(static server => server.Address, StringComparer.Ordinal)],
             Configuration = configuration,
         };

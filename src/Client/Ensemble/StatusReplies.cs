@@ -49,6 +49,10 @@ internal static class StatusReplies
 
     public static long? ParseId(string reply) => Number(Pairs(reply, '=').GetValueOrDefault("serverId"));
 
+    /// <summary>Prefers the ID in a reply to <c>diag</c>, because a server at a member's address may have another ID.</summary>
+    public static EnsembleServer WithReportedId(EnsembleServer server) =>
+        server with { Id = Number(server.Diagnostics.GetValueOrDefault("id")) ?? server.Id };
+
     /// <summary>How many transactions a server is behind the leader, or null if they cannot be compared.</summary>
     public static long? Lag(EnsembleServer server, EnsembleServer? leader)
     {

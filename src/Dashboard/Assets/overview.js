@@ -30,6 +30,7 @@ const toneOf = found => found.some(problem => problem.isSevere) ? 'bad' : 'warn'
 function verdict(areas, total) {
     const [label, tone] = total > 0 ? [`${count(total, 'problem')} found`, toneOf(areas.flatMap(area => area.problems))]
         : !areas.every(area => area.isChecked) ? ['Not everything has been checked', '']
+        : areas.some(area => area.note && area.name === 'ensemble') ? ['Some servers could not be checked', 'warn']
         : areas.some(area => area.note) ? ['Some znodes could not be checked', 'warn']
         : ['No problems found', 'good'];
     return h('p', { class: `note dot verdict ${tone}`, key: 'verdict', role: 'status' }, label);
@@ -49,7 +50,7 @@ function tile(area, connected) {
 
 const problems = areas => table('Problems', [['Subject', 'w30'], ['Area', 'w15'], ['Problem'], ['Duration', 'number w12']],
     areas.flatMap(area => area.problems.map(problem => ({ area, ...problem }))).sort((a, b) => b.isSevere - a.isSevere).map(problem => ({
-        key: JSON.stringify([problem.area.name, problem.path, problem.subject]),
+        key: JSON.stringify([problem.area.name, problem.path ?? problem.text, problem.subject]),
         cells: [
             [h('a', { class: 'name', href: link(problem.area.name, { path: problem.path, item: problem.item }) }, text(problem.subject)),
                 ownerOf(problem.path) && h('div', null, muted(text(ownerOf(problem.path))))],

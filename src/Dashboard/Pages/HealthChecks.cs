@@ -28,13 +28,19 @@ internal sealed class HealthChecks(
 
         List<Problem> problems = status.HasQuorum ? [] : [new("Quorum", "No server accepts writes.", IsSevere: true)];
         problems.AddRange(status.Servers.Select(Check).OfType<Problem>());
+        problems.AddRange(EnsembleRisks.Find(status).Select(static risk => new Problem("Members", risk.ToString(), risk.IsSevere)));
+        FaultTolerance tolerance = FaultTolerance.Of(status);
+        if (status.Leader is not null && tolerance.Failures == 0)
+            problems.Add(new("Fault tolerance", tolerance.Summary, IsSevere: false));
         if (status.HasQuorum && applications.Under(ZnodePath.Root).HasRegistered)
         {
             problems.AddRange((await inheritance.NotEnforcingAsync(cancellationToken)).Select(static server => new Problem(
                 server, "The server does not report that it enforces inherited ACLs, so applications may read each other's znodes.", IsSevere: true)));
         }
 
-        return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting", problems);
+        string? gap = status.HasQuorum && tolerance.Failures is null ? tolerance.Summary : null;
+        string unverified = tolerance.Unverified.Count > 0 ? $", {tolerance.Unverified.Count} unverified" : "";
+        return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting{unverified}", problems, Note: gap);
     }
 
     public async Task<AreaHealth?> LocksAsync(ZnodePath root, CancellationToken cancellationToken)

@@ -52,8 +52,8 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
         "Disconnected {Remote}: it left {Backlog} bytes of watch events unread (limit {Limit}; see coordination.maxUnreadBytes)")]
     private static partial void LogSlowReader(ILogger logger, IPEndPoint remote, long backlog, int limit);
 
-    [LoggerMessage(203, LogLevel.Warning, "Rejected {Remote}: connection limit reached: {Limit} (see maxClientCnxns and maxCnxns)")]
-    private static partial void LogConnectionRefused(ILogger logger, IPEndPoint remote, ConnectionLimit limit);
+    [LoggerMessage(203, LogLevel.Warning, "Rejected {Remote}: connection limit reached: {Limit}. {Advice}")]
+    private static partial void LogConnectionRefused(ILogger logger, IPEndPoint remote, ConnectionLimit limit, string advice);
 
     [LoggerMessage(204, LogLevel.Error,
         "Out of file descriptors. New connections are not accepted until one is free. Raise the open file limit (ulimit -n)")]
@@ -157,8 +157,11 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 
     public void ConnectionRefused(IPEndPoint remote, ConnectionLimit limit)
     {
+        string advice = limit == ConnectionLimit.PerAddress
+            ? "All clients at this address share the limit. Use one client per application, or raise maxClientCnxns"
+            : "Find the clients that leak connections, or raise maxCnxns and the open file limit";
         if (_throttle.ShouldLog(nameof(ConnectionRefused)))
-            LogConnectionRefused(logger, remote, limit);
+            LogConnectionRefused(logger, remote, limit, advice);
     }
 
     public void SlowSync(TimeSpan duration, int entries, long bytes, long waiting)

@@ -144,10 +144,14 @@ public sealed class ProductionEnsemble : IAsyncDisposable
 
     private async Task WaitForMembersAsync()
     {
+        // The other members' checks of a restarted member succeed a moment after it serves.
+        static bool IsHealthy(EnsembleServer server) => server.Role is ServerRole.Leader or ServerRole.Follower
+            && !server.Diagnostics.Values.Any(static value => value.StartsWith("failed\t", StringComparison.Ordinal));
+
         await using CoordinationClient client = Connect();
         await Eventually.HoldsAsync(
-            async () => (await client.GetEnsembleStatusAsync(cancellationToken: CurrentTest.Cancellation)).Servers
-                .Count(static server => server.Role is ServerRole.Leader or ServerRole.Follower) == _clientPorts.Length,
+            async () => (await client.GetEnsembleStatusAsync(new() { IncludeDiagnostics = true }, CurrentTest.Cancellation)).Servers
+                .Count(IsHealthy) == _clientPorts.Length,
             () => string.Join('\n', _members.Values.Select(static member => member.Output + member.Error)));
     }
 

@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Coordination.Cli.Slow.Tests.Ensembles;
+using Coordination.Cli.Tests;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
@@ -26,6 +28,39 @@ public sealed class ChartMembersTests : IAsyncDisposable
         await _pods.RollAsync(after, 1);
         await _pods.LogsAsync(1, "without a vote until you run 'coordination members add'");
         await AssertServesAsync(1, voters: before);
+    }
+
+    [Fact]
+    public async Task After_replicas_goes_from_1_to_3_status_prints_the_commands_that_let_the_ensemble_survive_its_leader()
+    {
+        await InstallAsync(1);
+        await _pods.RenderAsync("replicas=3");
+        await _pods.StartAndWaitAsync(2, 3);
+        await _pods.RollAsync(1);
+        TestTool tool = _pods.Tool;
+        tool.Variables["COORDINATION_SERVER"] = string.Join(',', Enumerable.Range(1, 3).Select(pod => $"127.0.0.1:{_pods.Port(pod, "2181")}"));
+
+        JsonElement json = await tool.WaitForMembersAsync(3);
+        CommandResult status = await tool.SucceedAsync("status");
+
+        Assert.DoesNotContain("follower", status.Output, StringComparison.Ordinal);
+        Assert.Contains("can take no failure", status.Error, StringComparison.Ordinal);
+        Assert.Equal(0, json.GetProperty("faultTolerance").GetInt32());
+        Assert.Equal([true, false, false], json.GetProperty("servers").EnumerateArray().Select(static pod => pod.GetProperty("isVoter").GetBoolean()));
+        Assert.Contains("members add 3=", (await tool.SucceedAsync("status", _pods.Server(1))).Error, StringComparison.Ordinal);
+        await tool.WaitForFindingAsync("non-voters warning", "members add 2=");
+
+        // The alerts CoordinationNoFaultTolerance and CoordinationServerWithoutVote read these metrics.
+        Assert.Subset(
+            (await FourLetterWord.SendCommandAsync("127.0.0.1", _pods.Port(1, "2181"), "mntr", Cancellation)).Split('\n').ToHashSet(),
+            new HashSet<string> { "zk_quorum_size\t1", "zk_synced_followers\t0", "zk_synced_non_voting_followers\t2" });
+
+        foreach (string command in status.Error.Split('\'').Where(static text => text.StartsWith("coordination members add", StringComparison.Ordinal)))
+            await tool.SucceedAsync(command.Split(' ')[1..]);
+        await tool.WaitForToleranceAsync(1);
+        await _pods.KillAsync(1);
+        await tool.WaitForMembersAsync(2);
+        await AssertServesAsync(2, voters: 3);
     }
 
     [Fact]

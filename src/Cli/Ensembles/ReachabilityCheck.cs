@@ -1,0 +1,66 @@
+using System.Net.Sockets;
+using Coordination.Client;
+using Coordination.Dashboard;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>Finds out why servers did not answer. Such a server may well be running.</summary>
+internal static class ReachabilityCheck
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+
+    private enum PortState
+    {
+        Unreachable,
+        Open,
+
+        /// <summary>The connection was closed before the tool had sent anything, which rules out TLS and credentials as the cause.</summary>
+        Rejecting,
+    }
+
+    public static Task<Finding[]> RunAsync(EnsembleStatus status, CancellationToken cancellationToken) => Task.WhenAll(
+        status.Servers.Where(static server => server.Role == ServerRole.Unreachable).Select(async server => new Finding(
+            Severity.Error, "reachability", $"{server.Address} did not answer. {server.Problem}",
+            await AdviseAsync(status, server, cancellationToken))));
+
+    public static async Task<string> AdviseAsync(EnsembleStatus status, EnsembleServer server, CancellationToken cancellationToken) =>
+        await ProbeAsync(server.Address, cancellationToken) switch
+        {
+            PortState.Rejecting => "Its port closes new connections at once, as it does when this host has reached maxClientCnxns or the server "
+                + "has reached maxCnxns. Close connections, or raise the limit. If the port is a proxy's, check the server behind it.",
+            PortState.Open => "Its port accepts connections. Check the TLS options, and whether the server is paused or overloaded.",
+            _ when IsInSync(status, server) => "The leader reports it as running. Check its client address, and the firewall.",
+            _ => "Check whether its process is running. If it is, read its log, and check its address and the firewall.",
+        };
+
+    private static bool IsInSync(EnsembleStatus status, EnsembleServer server) =>
+        server.Id is { } id && MemberReports.InSync(status)?.Contains(id) == true;
+
+    private static async Task<PortState> ProbeAsync(string server, CancellationToken cancellationToken)
+    {
+        PortState state = PortState.Unreachable;
+        if (!HostPort.TryParse(server, out HostPort address))
+            return state;
+
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Timeout);
+        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            // The system resolver can ignore the cancellation token, so WaitAsync enforces the deadline.
+            await socket.ConnectAsync(address.Host, address.Port, deadline.Token).AsTask().WaitAsync(deadline.Token);
+            state = PortState.Open;
+            return await socket.ReceiveAsync(new byte[1], deadline.Token) == 0 ? PortState.Rejecting : state;
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
+        {
+            return PortState.Rejecting;
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return state;
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using Coordination.Client;
+
+namespace Coordination.Dashboard;
+
+/// <summary>The result of one member's check of a voter.</summary>
+internal sealed record PeerCheck(long Voter, bool IsVerified, string? Failure);
+
+/// <summary>Reads what members report about each other in their replies to <c>diag</c>.</summary>
+internal static class MemberReports
+{
+    public static IEnumerable<PeerCheck> Checks(EnsembleServer server) =>
+        from line in Lines(server, "peer")
+        let fields = line.Text.Split('\t', 2)
+        select new PeerCheck(line.Id, fields[0] == "verified", fields[0] == "failed" ? fields[^1] : null);
+
+    /// <summary>Returns the lines whose keys have the form <c>KIND.ID</c> or <c>KIND.ID.NAME</c>.</summary>
+    public static IEnumerable<(long Id, string? Name, string Text)> Lines(EnsembleServer server, string kind)
+    {
+        foreach ((string key, string text) in server.Diagnostics)
+        {
+            string[] parts = key.Split('.', 3);
+            if (parts[0] == kind && ParseId(parts.ElementAtOrDefault(1)) is { } id)
+                yield return (id, parts.ElementAtOrDefault(2), text);
+        }
+    }
+
+    /// <summary>The ids of the leader and of all servers that are in sync with it, or null if no leader reports them.</summary>
+    public static long[]? InSync(EnsembleStatus status) =>
+        status.Leader?.Diagnostics.GetValueOrDefault("in_sync")?.Split(',').Select(ParseId).OfType<long>().ToArray();
+
+    /// <summary>Whether the member list gives the server a vote, or null if the list or the server's id is unknown.</summary>
+    public static bool? IsVoter(EnsembleStatus status, EnsembleServer server) => server.Id is { } id ? status.Configuration?.IsParticipant(id) : null;
+
+    /// <summary>Whether the server calls itself a follower although it has no vote.</summary>
+    public static bool FollowsWithoutVote(EnsembleStatus status, EnsembleServer server) =>
+        server.Role == ServerRole.Follower && IsVoter(status, server) == false;
+
+    private static long? ParseId(string? text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : null;
+}
