@@ -121,3 +121,47 @@ tests:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationCertificateExpiring", alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'synced_followers{job="coordination", instance="bad"}', values: '0x30' }
+      - { series: 'synced_followers{job="coordination", instance="good"}', values: '2 1 1 2x27' }
+      - { series: 'quorum_size{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'quorum_size{job="coordination", instance="good"}', values: '3x30' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationNoFaultTolerance", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'synced_non_voting_followers{job="coordination", instance="bad"}', values: '2x30' }
+      - { series: 'synced_non_voting_followers{job="coordination", instance="good"}', values: '0 2x5 0x24' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationServerWithoutVote", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'peer_check_failed{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'peer_check_failed{job="coordination", instance="good"}', values: '0 1 1 0x27' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationPeerCheckFailed", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'peer_check_verified{job="coordination", instance="bad"}', values: '0x30' }
+      - { series: 'peer_check_verified{job="coordination", instance="good"}', values: '0x30' }
+      - { series: 'peer_check_failed{job="coordination", instance="bad"}', values: '0x30' }
+      - { series: 'peer_check_failed{job="coordination", instance="good"}', values: '0 1x29' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationPeerUnverified", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'peer_settings_differing{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'peer_settings_differing{job="coordination", instance="good"}', values: '1x10 0x20' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationSettingsDiffer", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -30,6 +30,41 @@ groups:
         annotations:
           summary: "Member {{ $labels.key }} is not in sync with {{ $labels.instance }}."
           runbook: docs/server/alerts.md#coordinationfollowermissing
+      - alert: CoordinationNoFaultTolerance
+        expr: synced_followers{job=~"coordination|zookeeper"} <= floor(quorum_size{job=~"coordination|zookeeper"} / 2)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The ensemble of {{ $labels.instance }} can take no failure. Run 'coordination doctor'."
+          runbook: docs/server/alerts.md#coordinationnofaulttolerance
+      - alert: CoordinationServerWithoutVote
+        expr: synced_non_voting_followers{job=~"coordination|zookeeper"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Servers follow {{ $labels.instance }} without a vote. Run 'coordination members add' as 'coordination status' shows."
+          runbook: docs/server/alerts.md#coordinationserverwithoutvote
+      - alert: CoordinationPeerCheckFailed
+        expr: peer_check_failed{job=~"coordination|zookeeper"} > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot open a connection to voter {{ $labels.key }}, so the next election may fail."
+          runbook: docs/server/alerts.md#coordinationpeercheckfailed
+      - alert: CoordinationPeerUnverified
+        expr: peer_check_verified{job=~"coordination|zookeeper"} + peer_check_failed{job=~"coordination|zookeeper"} == 0
+        for: 20m
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.instance }} cannot verify the connections and settings of voter {{ $labels.key }}."
+          runbook: docs/server/alerts.md#coordinationpeerunverified
+      - alert: CoordinationSettingsDiffer
+        expr: peer_settings_differing{job=~"coordination|zookeeper"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} and voter {{ $labels.key }} differ in settings that must agree. Run 'coordination doctor'."
+          runbook: docs/server/alerts.md#coordinationsettingsdiffer
       - alert: CoordinationFollowerLagging
         expr: learner_lag_time{job=~"coordination|zookeeper"} > 1000
         for: 2m
