@@ -17,6 +17,9 @@ internal sealed record ClientCertificate(SslStreamCertificateContext Context, st
 /// <summary>Reads the client's certificate and key, and remembers the last pair that a server accepted. Thread-safe.</summary>
 internal sealed class CertificateFile(string file, TlsOptions options)
 {
+    // Loading a key costs more than a handshake, so failed connection attempts must not repeat it.
+    private volatile ClientCertificate? _loaded;
+
     public string Name => file;
 
     /// <summary>The certificate of the latest established connection.</summary>
@@ -26,7 +29,9 @@ internal sealed class CertificateFile(string file, TlsOptions options)
     public ClientCertificate Read()
     {
         string hash = Hash();
-        return Accepted is { } accepted && accepted.Hash == hash ? accepted : new(Load(), hash);
+        if (Accepted is { } accepted && accepted.Hash == hash)
+            return accepted;
+        return _loaded = _loaded is { } loaded && loaded.Hash == hash ? loaded : new(Load(), hash);
     }
 
     /// <summary>Returns the certificate in the files, or the accepted one while the files are missing or half-written.</summary>

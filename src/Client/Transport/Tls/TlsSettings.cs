@@ -11,7 +11,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthenticationOptions>? configure)
 {
-    private volatile X509Certificate2Collection? _authorities;
+    private volatile Authorities? _authorities;
 
     public CertificateFile? Certificate { get; } = options.CertificateFile is { } file ? new(file, options) : null;
 
@@ -52,14 +52,21 @@ internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthentica
     {
         try
         {
+            string text = File.ReadAllText(file);
+            if (_authorities is { } known && known.Text == text)
+                return known.Certificates;
+
             X509Certificate2Collection read = [];
-            read.ImportFromPemFile(file);
-            return _authorities = read.Count > 0 ? read : throw new CryptographicException($"{file} contains no PEM certificate.");
+            read.ImportFromPem(text);
+            _authorities = read.Count > 0 ? new(text, read) : throw new CryptographicException($"{file} contains no PEM certificate.");
+            return read;
         }
         catch (Exception) when (_authorities is { } previous)
         {
             // The file can be missing or half-written while it is being replaced.
-            return previous;
+            return previous.Certificates;
         }
     }
+
+    private sealed record Authorities(string Text, X509Certificate2Collection Certificates);
 }
