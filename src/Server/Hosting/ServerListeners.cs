@@ -18,7 +18,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     /// Extra connection slots that let four-letter commands through when clients have used up the available file descriptors. Null if
     /// <c>maxCnxns</c> is reached first, because that limit applies to four-letter commands too, as in Apache.
     /// </summary>
-    private readonly HandshakeSlots? _probes;
+    private readonly ProbeSlots? _probes;
 
     /// <summary>
     /// The stream transport for the client port. When the epoll transport (<see cref="_polled"/>) accepts on that port instead, this one
@@ -39,7 +39,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         int limit = DescriptorLimit.Within(options.MaxConnections, servesHttp: options.Admin.IsOn || options.Prometheus.IsOn);
         _counter = new ConnectionCounter(options.MaxConnectionsPerAddress, limit);
         if (limit != options.MaxConnections)
-            _probes = new HandshakeSlots(DescriptorLimit.Probes, environment.Time) { GracePeriod = TimeSpan.Zero };
+            _probes = new ProbeSlots(DescriptorLimit.Probes);
 
         _polled = poll is null ? null : new PollingTransport(poll, events);
         ClientTlsHandshake? tls = null;

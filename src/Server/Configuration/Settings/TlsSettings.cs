@@ -40,8 +40,8 @@ internal static class TlsSettings
             "The time limit for a TLS handshake."),
         Setting.Number("netty.server.outstandingHandshake.limit", "handshakes", (-1, 1_000_000), o => o.Tls.MaxHandshakes,
             (o, v) => o.Tls.MaxHandshakes = v <= 0 ? ServerTlsOptions.DefaultMaxHandshakes : (int)v,
-            "The maximum number of concurrent handshakes. At the limit, a new handshake replaces the oldest one if that has run for a "
-            + "second, and is rejected otherwise. 0 or less means 250.")
+            "The maximum number of concurrent handshakes. Further clients wait, and can replace a handshake that has run for two "
+            + "seconds. 0 or less means 250.")
             with { Aliases = ["outstandingHandshake.limit"] },
         Only("ssl.authProvider", "x509"),
         Only("authProvider.x509", X509Provider),

@@ -86,9 +86,9 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
 
     /// <summary>Takes over a socket that exceeds the connection limit, and serves it only if it sends a four-letter command.</summary>
     /// <param name="slots">Limits such sockets. A new one evicts the oldest, so silent peers cannot lock out a health check.</param>
-    public void ServeProbe(Socket socket, IPEndPoint remote, HandshakeSlots slots)
+    public void ServeProbe(Socket socket, IPEndPoint remote, ProbeSlots slots)
     {
-        IDisposable? slot = slots.TryTake(() => socket.Close(0));
+        IDisposable slot = slots.Take(() => socket.Close(0));
         Run(async () =>
         {
             bool isProbe = false;
@@ -109,7 +109,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
             finally
             {
                 socket.Close(0);
-                slot?.Dispose();
+                slot.Dispose();
                 if (!isProbe)
                     events.Refused(remote, ConnectionLimit.Total);
             }

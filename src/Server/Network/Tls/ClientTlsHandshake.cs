@@ -10,19 +10,16 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Network;
 
 /// <summary>The server side of the TLS handshake with clients. Handshakes are limited in duration and in number.</summary>
-/// <param name="slots">The handshakes in progress on all client ports.</param>
+/// <param name="slots">The handshakes of all client ports.</param>
 /// <param name="events">Receives the reason for each failed handshake.</param>
 internal sealed class ClientTlsHandshake(
     ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events, TimeProvider time)
 {
-    /// <summary>The first byte of a TLS connection. No plaintext frame starts with it, because the frame would be too long.</summary>
-    private const byte HandshakeRecord = 0x16;
-
     /// <summary>Runs the handshake if the client starts one, and otherwise serves plain text (port unification).</summary>
     public async Task<SecuredStream> DetectAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
         using TimeLimit limit = new(options.DetectionTimeout, time, stopping);
-        return await PeekAsync(socket, limit.Token) == HandshakeRecord
+        return await PeekAsync(socket, limit.Token) == ClientHelloStream.HandshakeRecord
             ? await AcceptAsync(socket, remote, stopping)
             : new SecuredStream(new NetworkStream(socket, ownsSocket: true));
     }
@@ -30,10 +27,11 @@ internal sealed class ClientTlsHandshake(
     /// <exception cref="IOException">The handshake failed.</exception>
     public async Task<SecuredStream> AcceptAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
-        TlsStream tls = new(new NetworkStream(socket, ownsSocket: true));
+        ClientHelloStream network = new(socket);
+        TlsStream tls = new(network);
         try
         {
-            if (await AuthenticateAsync(socket, tls, remote, stopping) && TryReadCertificate(tls, remote, out ClientCertificate? client))
+            if (await AuthenticateAsync(network, tls, remote, stopping) && TryReadCertificate(tls, remote, out ClientCertificate? client))
                 return new SecuredStream(tls, client);
             throw new IOException("The TLS handshake failed.");
         }
@@ -59,20 +57,46 @@ internal sealed class ClientTlsHandshake(
     private static bool ContainsAddress(X509Certificate2? certificate, IPEndPoint remote) =>
         certificate is null || certificate.MatchesHostname(remote.Address.ToString(), allowWildcards: false, allowCommonName: false);
 
-    private async Task<bool> AuthenticateAsync(Socket socket, SslStream tls, IPEndPoint remote, CancellationToken stopping)
+    /// <summary>Waits until the handshake may start. Returns false if the client disconnects or the time limit passes first.</summary>
+    private static async Task<bool> WaitForTurnAsync(Socket socket, HandshakeSlots.Ticket ticket, CancellationToken limit)
+    {
+        if (!ticket.Started.IsCompleted)
+        {
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(limit);
+            Task input = PeekAsync(socket, waiting.Token);
+            await Task.WhenAny(input, ticket.Started);
+            await waiting.CancelAsync();
+            await input.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (HasDisconnected(socket))
+                return false;
+
+            await ticket.Started.WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        // Let the work that is already in the thread pool's queue run first.
+        await Task.Yield();
+        return !limit.IsCancellationRequested;
+    }
+
+    private static bool HasDisconnected(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
+
+    private async Task<bool> AuthenticateAsync(ClientHelloStream network, SslStream tls, IPEndPoint remote, CancellationToken stopping)
     {
         using TimeLimit limit = new(options.HandshakeTimeout, time, stopping);
         try
         {
-            // Wait for the client's first byte before taking a handshake slot, so that silent sockets cannot use up the slots.
-            if (await PeekAsync(socket, limit.Token) < 0)
+            // Wait for the client's first record before entering the queue, so that silent sockets cannot delay other clients.
+            if (!await network.ReadAheadAsync(limit.Token))
                 return false;
 
-            using IDisposable? slot = slots.TryTake(() => socket.Close(0));
-            if (slot is null)
-                return Fail(remote, "too many handshakes are in progress");
+            using HandshakeSlots.Ticket ticket = slots.Enter(() => network.Socket.Close(0));
+            if (!await WaitForTurnAsync(network.Socket, ticket, limit.Token))
+                return !stopping.IsCancellationRequested && Fail(remote, "too many handshakes are in progress");
 
-            await tls.AuthenticateAsServerAsync(certificates.Current.CreateHandshake(), limit.Token);
+            // The first record is in memory, so this call computes the response before it returns.
+            Task handshake = tls.AuthenticateAsServerAsync(certificates.Current.CreateHandshake(), limit.Token);
+            ticket.ReleaseProcessor();
+            await handshake;
             return !options.ChecksClientAddress || ContainsAddress(tls.RemoteCertificate as X509Certificate2, remote)
                 || Fail(remote, "the client certificate does not contain the client's IP address");
         }

@@ -23,9 +23,6 @@ internal sealed class TlsMaterial
         _certificate = certificate;
         _roots = roots;
         Issuers = issuers;
-        X509Certificate2[] chain = [certificate.TargetCertificate, .. certificate.IntermediateCertificates];
-        NotBefore = chain.Max(static one => new DateTimeOffset(one.NotBefore.ToUniversalTime()));
-        NotAfter = chain.Min(static one => new DateTimeOffset(one.NotAfter.ToUniversalTime()));
     }
 
     public X509Certificate2 Certificate => _certificate.TargetCertificate;
@@ -34,22 +31,6 @@ internal sealed class TlsMaterial
     public X509Certificate2Collection Issuers { get; }
 
     public X509Certificate2Collection Roots => _roots;
-
-    /// <summary>The time from which the server's certificate and all intermediate certificates that it sends are valid.</summary>
-    public DateTimeOffset NotBefore { get; }
-
-    /// <summary>The earliest expiry among the server's certificate and its intermediate certificates.</summary>
-    public DateTimeOffset NotAfter { get; }
-
-    /// <summary>Why peers reject the server's certificate at a given time, or null if it is within its validity period.</summary>
-    public string? InvalidityAt(DateTimeOffset now)
-    {
-        if (now >= NotBefore && now <= NotAfter)
-            return null;
-
-        string cause = now > NotAfter ? $"expired at {NotAfter:u}" : $"is not valid before {NotBefore:u}";
-        return $"the certificate '{_certificate.TargetCertificate.Subject}' or one of its issuers {cause}";
-    }
 
     /// <summary>Loads the certificates that the options name.</summary>
     /// <exception cref="ServerConfigurationException">A file cannot be used.</exception>

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Protocol;
-using Coordination.Server.Network;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -13,7 +12,7 @@ namespace Coordination.Server.Tests.Security;
 public sealed class TlsHostilityTests
 {
     /// <summary>The start of a ClientHello that is never completed.</summary>
-    private static readonly byte[] HalfHello = [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03];
+    private static readonly byte[] HalfHello = [0x16, 0x03, 0x01, 0x00, 0x06, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03];
 
     [Fact]
     public async Task Plaintext_on_the_TLS_port_closes_the_connection()
@@ -59,7 +58,7 @@ public sealed class TlsHostilityTests
             silent.Add(client);
         }
 
-        // A stalled handshake can be evicted after one second. Until then, new connections may be rejected.
+        // A stalled handshake can be evicted after two seconds. Until then, new connections wait.
         X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
         bool served = false;
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
@@ -84,26 +83,6 @@ public sealed class TlsHostilityTests
         Assert.Contains(fixture.Server.Log, static line =>
             line.StartsWith("205 ", StringComparison.Ordinal) && line.Contains("callback failed", StringComparison.Ordinal));
         Assert.True(await fixture.IsServedAsync(bob));
-    }
-
-    [Fact]
-    public void The_oldest_pending_TLS_handshake_is_evicted_for_a_new_one_only_after_its_grace_period()
-    {
-        FakeTimeProvider time = new();
-        HandshakeSlots slots = new(2, time);
-        List<string> ended = [];
-        using IDisposable? first = slots.TryTake(() => ended.Add("first"));
-        time.Advance(TimeSpan.FromMilliseconds(600));
-        IDisposable? second = slots.TryTake(() => ended.Add("second"));
-        Assert.Null(slots.TryTake(() => { }));
-        time.Advance(TimeSpan.FromMilliseconds(600));
-        using IDisposable? third = slots.TryTake(() => ended.Add("third"));
-        Assert.NotNull(third);
-        Assert.Equal(["first"], ended);
-        Assert.Equal(2, slots.Count);
-        second!.Dispose();
-        first!.Dispose();
-        Assert.Equal(1, slots.Count);
     }
 
     [Fact]
