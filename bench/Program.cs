@@ -33,6 +33,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     EnsembleCommand.Create(),
     EtcdCommand.Create(),
     CapacityCommand.Create(),
+    FleetCommand.Create(),
     CatchUpCommand.Create(),
     ClientCommand.Create(),
     LocksCommand.Create(),
