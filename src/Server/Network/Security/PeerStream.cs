@@ -70,7 +70,7 @@ internal sealed class PeerStream(Stream inner, IPEndPoint remote) : Stream
     public async Task ShutdownAsync(CancellationToken cancellationToken)
     {
         if (inner is SslStream tls)
-            await tls.ShutdownAsync();
+            await StreamLinger.SendCloseNotifyAsync(tls);
         while (await FillAsync(cancellationToken))
             _start = _end;
     }

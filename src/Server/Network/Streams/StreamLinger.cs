@@ -30,6 +30,15 @@ internal static class StreamLinger
     }
 
     /// <summary>Sends the TLS close_notify alert. Suppresses errors, because the caller may no longer be awaiting the task.</summary>
-    private static async Task SendCloseNotifyAsync(SslStream tls) =>
-        await tls.ShutdownAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public static async Task SendCloseNotifyAsync(SslStream tls)
+    {
+        try
+        {
+            await tls.ShutdownAsync();
+        }
+        catch (Exception)
+        {
+            // After a damaged record, the TLS library throws its own exception types, and none of them may stop the server.
+        }
+    }
 }
