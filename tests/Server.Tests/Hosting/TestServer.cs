@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Hosting;
@@ -15,6 +17,7 @@ namespace Coordination.Server.Tests.Hosting;
 internal sealed class TestServer : IAsyncDisposable
 {
     private readonly FakeLoggerProvider _logger = new();
+    private SslClientAuthenticationOptions? _tls;
 
     private TestServer(ServerHost host) => Host = host;
 
@@ -37,9 +40,11 @@ internal sealed class TestServer : IAsyncDisposable
         Transport = transport ?? TransportDefault.Kind,
     };
 
-    public static async Task<TestServer> StartAsync(CoordinationServerOptions options, IDisk? disk = null, TimeProvider? time = null)
+    /// <param name="tls">Whether the server has only a TLS port, which <see cref="DialAsync"/> and <see cref="ConnectAsync"/> then use.</param>
+    public static async Task<TestServer> StartAsync(
+        CoordinationServerOptions options, IDisk? disk = null, TimeProvider? time = null, bool tls = false)
     {
-        TestServer server = new(null!);
+        TestServer server = new(null!) { _tls = tls ? RequireTls(options) : null };
         time ??= server.Time;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(server._logger));
         ServerEnvironment environment = new()
@@ -53,7 +58,21 @@ internal sealed class TestServer : IAsyncDisposable
         return server;
     }
 
-    public Task<RawClient> ConnectAsync(int timeoutMilliseconds = 30_000) => RawClient.ConnectAsync(Endpoint, timeoutMilliseconds);
+    /// <summary>Connects without opening a session.</summary>
+    public async Task<RawClient> DialAsync(int? receiveBuffer = null)
+    {
+        RawClient client = await RawClient.DialAsync(Endpoint, receiveBuffer);
+        if (_tls is not null)
+            await client.BeginTlsAsync(_tls);
+        return client;
+    }
+
+    public async Task<RawClient> ConnectAsync(int timeoutMilliseconds = 30_000)
+    {
+        RawClient client = await DialAsync();
+        await client.HandshakeAsync(new ConnectRequest(0, 0, timeoutMilliseconds, 0, new byte[16], false));
+        return client;
+    }
 
     /// <summary>Stops the server, and fails the test with the server's log if the replica faulted unexpectedly.</summary>
     public async ValueTask DisposeAsync()
@@ -65,6 +84,23 @@ internal sealed class TestServer : IAsyncDisposable
 
     /// <summary>Whether the test makes the replica fault on purpose.</summary>
     public bool ExpectsFault { get; set; }
+
+    private static SslClientAuthenticationOptions RequireTls(CoordinationServerOptions options)
+    {
+        using TestAuthority authority = new();
+        (options.PlainPort, options.Tls.Port, options.Tls.ClientCertificates) = (false, 0, ClientCertificates.None);
+        options.Tls.Certificate = authority.Issue("CN=server", use: TestAuthority.ServerUse);
+        return new()
+        {
+            TargetHost = "localhost",
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { new X509Certificate2(authority.Root) },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        };
+    }
 }
 
 internal static class RawRequests

@@ -15,12 +15,14 @@ public sealed class ArrivalTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task Server_detects_incoming_pings_even_while_it_has_paused_reading_from_the_connection(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Server_detects_incoming_pings_even_while_it_has_paused_reading_from_the_connection(TransportKind transport, bool tls = false)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxRequestSize = 32 << 20;
         options.MaxUnreadBytes = 4096;
-        await using TestServer server = await TestServer.StartAsync(options);
+        await using TestServer server = await TestServer.StartAsync(options, tls: tls);
         using RawClient client = await server.ConnectAsync();
         await client.CreateAsync("/large", new byte[16 << 20]);
         await client.SendAsync(OpCode.GetData, new GetDataRequest("/large", false));

@@ -17,16 +17,18 @@ public sealed class HeldMemoryTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task Unsent_tail_of_a_large_reply_does_not_retain_the_whole_buffer(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Unsent_tail_of_a_large_reply_does_not_retain_the_whole_buffer(TransportKind transport, bool tls = false)
     {
         // A quarter of the reply must exceed what the kernel buffers: the send buffer (4 MiB on Linux) plus the client's TCP window.
         const int Large = 32 << 20;
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxRequestSize = 2 * Large;
-        await using TestServer server = await TestServer.StartAsync(options);
+        await using TestServer server = await TestServer.StartAsync(options, tls: tls);
 
         // A fixed receive buffer keeps the window from growing.
-        using RawClient client = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 256 << 10);
+        using RawClient client = await server.DialAsync(receiveBuffer: 256 << 10);
         await client.HandshakeAsync(new ConnectRequest(0, 0, 30_000, 0, new byte[16], false));
         await client.CreateAsync("/large", new byte[Large]);
         await client.SendAsync(OpCode.GetData, new GetDataRequest("/large", false));
@@ -49,9 +51,11 @@ public sealed class HeldMemoryTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task Partial_request_does_not_retain_the_buffer_of_the_previous_large_one(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Partial_request_does_not_retain_the_buffer_of_the_previous_large_one(TransportKind transport, bool tls = false)
     {
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport), tls: tls);
         using RawClient client = await server.ConnectAsync();
         using FrameBuffer bytes = new();
         RawClient.WriteFrame(bytes, 1, OpCode.Create, RawRequests.Create("/large", new byte[900_000]));

@@ -23,10 +23,13 @@ public sealed class HostileInputTests : IDisposable
     [InlineData(TransportKind.Polling, 0x100000)]
     [InlineData(TransportKind.Polling, 0x4001)]
     [InlineData(TransportKind.Polling, -1)]
-    internal async Task Invalid_frame_length_closes_the_connection_without_a_reply_and_is_logged_once(TransportKind transport, int length)
+    [InlineData(TransportKind.Polling, 0x100000, true)]
+    [InlineData(TransportKind.Streams, 0x100000, true)]
+    internal async Task Invalid_frame_length_closes_the_connection_without_a_reply_and_is_logged_once(
+        TransportKind transport, int length, bool tls = false)
     {
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
-        using RawClient client = await RawClient.DialAsync(server.Endpoint);
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport), tls: tls);
+        using RawClient client = await server.DialAsync();
         byte[] bytes = new byte[64];
         BinaryPrimitives.WriteInt32BigEndian(bytes, length);
 
@@ -40,9 +43,11 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Frame_of_exactly_the_maximum_size_is_accepted(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Frame_of_exactly_the_maximum_size_is_accepted(TransportKind transport, bool tls = false)
     {
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport), tls: tls);
         using RawClient client = await server.ConnectAsync();
         using FrameBuffer probe = new();
         RawClient.WriteFrame(probe, 1, OpCode.Create, RawRequests.Create("/big", []));
@@ -78,9 +83,11 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Partial_frame_followed_by_end_of_stream_closes_only_its_connection(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Partial_frame_followed_by_end_of_stream_closes_only_its_connection(TransportKind transport, bool tls = false)
     {
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport), tls: tls);
         using (RawClient client = await server.ConnectAsync())
         {
             await client.SendBytesAsync(new byte[] { 0, 0, 1, 0, 1, 2, 3 });

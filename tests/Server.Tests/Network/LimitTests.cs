@@ -35,13 +35,15 @@ public sealed class LimitTests : IDisposable
     [InlineData(TransportKind.Streams, 0, 3)]
     [InlineData(TransportKind.Polling, 3, 0)]
     [InlineData(TransportKind.Polling, 0, 3)]
+    [InlineData(TransportKind.Polling, 3, 0, true)]
+    [InlineData(TransportKind.Streams, 3, 0, true)]
     internal async Task Connection_over_the_connection_limit_is_rejected_until_another_closes(
-        TransportKind transport, int perAddress, int total)
+        TransportKind transport, int perAddress, int total, bool tls = false)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxConnectionsPerAddress = perAddress;
         options.MaxConnections = total;
-        await using TestServer server = await TestServer.StartAsync(options);
+        await using TestServer server = await TestServer.StartAsync(options, tls: tls);
         using RawClient first = await server.ConnectAsync();
         using RawClient second = await server.ConnectAsync();
         RawClient third = await server.ConnectAsync();
@@ -60,11 +62,13 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Requests_over_the_outstanding_limit_wait_and_are_answered_in_order(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Requests_over_the_outstanding_limit_wait_and_are_answered_in_order(TransportKind transport, bool tls = false)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxOutstandingRequests = 4;
-        await using TestServer server = await TestServer.StartAsync(options);
+        await using TestServer server = await TestServer.StartAsync(options, tls: tls);
         using RawClient one = await server.ConnectAsync();
         using RawClient two = await server.ConnectAsync();
         await one.CreateAsync("/counter", []);
@@ -88,15 +92,18 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Client_that_does_not_read_its_watch_events_is_disconnected_and_other_clients_are_not(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Client_that_does_not_read_its_watch_events_is_disconnected_and_other_clients_are_not(
+        TransportKind transport, bool tls = false)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxUnreadBytes = 64 << 10;
-        await using TestServer server = await TestServer.StartAsync(options);
+        await using TestServer server = await TestServer.StartAsync(options, tls: tls);
         using RawClient writer = await server.ConnectAsync();
         string path = "/" + new string('p', 60_000);
         await writer.CreateAsync(path, []);
-        using RawClient slow = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 4096);
+        using RawClient slow = await server.DialAsync(receiveBuffer: 4096);
         await slow.HandshakeAsync(new ConnectRequest(0, 0, 60_000, 0, new byte[16], false));
         await slow.CallAsync(OpCode.AddWatch, new AddWatchRequest(path, AddWatchMode.Persistent));
 
@@ -113,9 +120,11 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Server_stops_reading_requests_from_a_client_that_does_not_read_its_replies(TransportKind transport)
+    [InlineData(TransportKind.Polling, true)]
+    [InlineData(TransportKind.Streams, true)]
+    internal async Task Server_stops_reading_requests_from_a_client_that_does_not_read_its_replies(TransportKind transport, bool tls = false)
     {
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport), tls: tls);
         using RawClient writer = await server.ConnectAsync();
         await writer.CreateAsync("/large", new byte[500_000]);
         using RawClient slow = await server.ConnectAsync();

@@ -3,19 +3,24 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Configuration;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-public sealed class TlsTests
+public sealed class PollingTlsTests() : TlsTests(polls: true);
+
+public sealed class StreamTlsTests() : TlsTests(polls: false);
+
+public abstract class TlsTests(bool polls)
 {
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    internal async Task Client_certificate_provides_an_x509_identity(SslProtocols version)
+    public async Task Client_certificate_provides_an_x509_identity(SslProtocols version)
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        await using TlsFixture fixture = await StartAsync();
         using X509Certificate2 bob = fixture.Authority.Issue("CN=bob, O=\"Example, Inc.\"", use: TestAuthority.ClientUse);
         using RawClient client = await fixture.DialAsync(bob, protocols: version);
         await client.HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
@@ -32,7 +37,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Client_without_a_trusted_certificate_is_rejected()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        await using TlsFixture fixture = await StartAsync();
         TestAuthority good = fixture.Authority;
         using TestAuthority other = new("CN=Test Root");
         Assert.False(await fixture.IsServedAsync(null), "without a certificate");
@@ -48,16 +53,16 @@ public sealed class TlsTests
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    internal async Task Client_without_a_certificate_is_rejected_in_every_TLS_version(SslProtocols version)
+    public async Task Client_without_a_certificate_is_rejected_in_every_TLS_version(SslProtocols version)
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        await using TlsFixture fixture = await StartAsync();
         Assert.False(await fixture.IsServedAsync(null, version));
     }
 
     [Fact]
     public async Task ClientAuth_want_accepts_a_missing_certificate_but_rejects_an_untrusted_one()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.Want);
+        await using TlsFixture fixture = await StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.Want);
         using TestAuthority other = new();
         Assert.True(await fixture.IsServedAsync(null));
         Assert.True(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob")));
@@ -67,7 +72,7 @@ public sealed class TlsTests
     [Fact]
     public async Task ClientAuth_none_grants_no_certificate_identity()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.None);
+        await using TlsFixture fixture = await StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.None);
         using RawClient client = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         WhoAmIResponse me = (await client.CallAsync(OpCode.WhoAmI, default(EmptyRecord))).As<WhoAmIResponse>();
         Assert.Equal(["ip"], me.Identities!.Select(static identity => identity.Scheme!));
@@ -76,7 +81,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Client_certificate_is_accepted_only_with_its_chain_of_intermediates()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        await using TlsFixture fixture = await StartAsync();
         TestAuthority issuer = fixture.Authority;
         X509Certificate2Collection chain = [];
         for (int i = 0; i < 8; i++)
@@ -95,7 +100,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Superuser_certificate_bypasses_ACLs()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Security.SuperSubject = "CN=root");
+        await using TlsFixture fixture = await StartAsync((options, _) => options.Security.SuperSubject = "CN=root");
         using RawClient bob = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         await bob.CallAsync(OpCode.Create, new CreateRequest("/closed", [1], [new(Permissions.None, "world", "anyone")], CreateMode.Persistent));
         Assert.Null(await bob.ReadAsync("/closed"));
@@ -106,7 +111,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Client_certificate_must_contain_the_clients_address_if_verification_is_on()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.VerifyClientAddress = true);
+        await using TlsFixture fixture = await StartAsync((options, _) => options.Tls.VerifyClientAddress = true);
         Assert.True(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob")));
         Assert.False(await fixture.IsServedAsync(fixture.Authority.Issue("CN=127.0.0.1", static _ => { })), "a subject does not count as an address");
         Assert.False(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob", static request =>
@@ -120,7 +125,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Session_can_move_from_the_TLS_port_to_the_plain_port()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        await using TlsFixture fixture = await StartAsync();
         using RawClient secure = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         await secure.CreateAsync("/a", [1], CreateMode.Ephemeral);
         using RawClient plain = await RawClient.ConnectAsync(
@@ -133,7 +138,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Unified_port_accepts_TLS_and_plain_text()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) =>
+        await using TlsFixture fixture = await StartAsync((options, _) =>
         {
             options.Tls.Port = null;
             options.Tls.OnClientPort = true;
@@ -151,7 +156,7 @@ public sealed class TlsTests
     [Fact]
     public async Task Server_can_run_with_only_a_TLS_port()
     {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) =>
+        await using TlsFixture fixture = await StartAsync((options, _) =>
         {
             options.PlainPort = false;
             options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(1);
@@ -166,4 +171,10 @@ public sealed class TlsTests
         await fixture.Server.Time.AdvanceUntilAsync(reply, TimeSpan.FromSeconds(1));
         Assert.DoesNotContain("imok", Encoding.ASCII.GetString(await reply), StringComparison.Ordinal);
     }
+
+    private Task<TlsFixture> StartAsync(Action<CoordinationServerOptions, TlsFixture>? change = null) => TlsFixture.StartAsync((options, fixture) =>
+    {
+        options.Transport = polls ? TransportKind.Polling : TransportKind.Streams;
+        change?.Invoke(options, fixture);
+    });
 }

@@ -15,10 +15,11 @@ public sealed class DeferredCommitTests
     [Theory]
     [InlineData(SyncStrategy.Thread)]
     [InlineData(SyncStrategy.InPlace)]
-    internal async Task Read_on_a_follower_sees_its_deferred_commits(SyncStrategy sync)
+    [InlineData(SyncStrategy.InPlace, true)]
+    internal async Task Read_on_a_follower_sees_its_deferred_commits(SyncStrategy sync, bool tls = false)
     {
         StoppableTime time = new();
-        await using TestEnsemble ensemble = new(2) { Sync = sync, Time = time, Tick = 20_000, Transport = TransportKind.Polling };
+        await using TestEnsemble ensemble = new(2) { Sync = sync, Time = time, Tick = 20_000, Transport = TransportKind.Polling, UsesTls = tls };
         (RawClient writer, TestMember follower) = await BeginAsync(ensemble);
         using RawClient reader = await follower.ConnectAsync();
         Replica replica = (await follower.InspectAsync(static replica => replica))!;

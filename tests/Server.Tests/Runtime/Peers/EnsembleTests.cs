@@ -37,11 +37,14 @@ public sealed class EnsembleTests
     [InlineData(16 << 10, false)]
     [InlineData(16 << 10, true)]
     [InlineData(16 << 10, true, TransportKind.Streams)]
-    internal async Task Restarted_follower_catches_up(int memory, bool bySnapshot, TransportKind? transport = null)
+    [InlineData(16 << 10, true, TransportKind.Streams, true)]
+    [InlineData(16 << 10, true, TransportKind.Polling, true)]
+    internal async Task Restarted_follower_catches_up(int memory, bool bySnapshot, TransportKind? transport = null, bool tls = false)
     {
         await using TestEnsemble ensemble = new(3, _ => new MemoryStore { PrefersSnapshots = bySnapshot })
         {
             MaxHistoryBytes = memory,
+            UsesTls = tls,
             Transport = transport ?? TransportDefault.Kind,
         };
         await ensemble.StartAsync();

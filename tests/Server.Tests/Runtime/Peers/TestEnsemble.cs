@@ -48,6 +48,9 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
     public TransportKind Transport { get; init; } = TransportDefault.Kind;
 
+    /// <summary>Whether the quorum connections use TLS.</summary>
+    public bool UsesTls { get; init; }
+
     /// <summary>The members' clock. By default it is frozen, so no session expires and no member times out.</summary>
     public TimeProvider Time { get; init; } = new FakeTimeProvider();
 

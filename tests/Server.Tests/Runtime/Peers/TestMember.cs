@@ -24,6 +24,8 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
     /// <summary>The session timeout in milliseconds. It is long because a raw client sends no pings.</summary>
     public const int SessionTimeout = 60_000;
 
+    private static readonly TestAuthority Authority = new();
+
     private readonly FakeLoggerProvider _logger = new();
     private ServerMetrics? _metrics;
     private ITransport? _clients;
@@ -79,7 +81,13 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
                 Log = store,
                 Store = store,
                 Poll = poll,
-                Links = new LearnerTransportOptions { ConnectLimit = TimeSpan.FromSeconds(5), KeepAlive = true, Time = clock.Provider },
+                Links = new LearnerTransportOptions
+                {
+                    ConnectLimit = TimeSpan.FromSeconds(5),
+                    KeepAlive = true,
+                    Time = clock.Provider,
+                    Security = ensemble.UsesTls ? CreateTls(log) : PeerSecurity.None,
+                },
                 Notify = Notify,
                 MaxData = QuorumPacket.DefaultMaxData,
             },
@@ -134,6 +142,16 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
     public void ReceiveNotification(long from, ElectionNotification notification) => _loop?.PostToMember(peer => peer.Receive(from, notification));
 
     public async ValueTask DisposeAsync() => await KillAsync();
+
+    private PeerSecurity CreateTls(ServerLog log)
+    {
+        CoordinationServerOptions options = new();
+        options.Ensemble.Members = ensemble.ConfigurationOf(sid);
+        options.QuorumTls.Enabled = true;
+        options.QuorumTls.Certificate = Authority.Issue("CN=member");
+        options.QuorumTls.TrustedRoots.Add(Authority.Root);
+        return PeerSecurity.Create(options, log, TimeProvider.System);
+    }
 
     private void Notify(long to, in ElectionNotification notification)
     {

@@ -1,0 +1,156 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Coordination.Protocol;
+using Coordination.Server.Configuration;
+using Coordination.Server.Network;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Security;
+
+/// <summary>How the transports treat TLS records, whatever TCP segments they arrive in.</summary>
+public sealed class TlsRecordTests : IAsyncDisposable
+{
+    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private TlsFixture _fixture = null!;
+    private HeldStream _network = null!;
+    private SslStream _tls = null!;
+
+    public static MatrixTheoryData<bool, SslProtocols> Cases => new([true, false], [SslProtocols.Tls12, SslProtocols.Tls13]);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _tls.DisposeAsync();
+        await _network.DisposeAsync();
+        _socket.Dispose();
+        await _fixture.DisposeAsync();
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Request_that_arrives_with_the_end_of_the_handshake_is_answered(bool polls, SslProtocols version)
+    {
+        await ConnectAsync(polls, version);
+        await _tls.WriteAsync("ruok"u8.ToArray(), Cancellation);
+
+        Assert.Equal("imok", await ReadToEndAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Record_is_reassembled_from_single_bytes(bool polls, SslProtocols version)
+    {
+        await EstablishAsync(polls, version);
+        await _tls.WriteAsync("ruok"u8.ToArray(), Cancellation);
+        foreach (byte one in _network.TakeHeld())
+        {
+            await ConnectionsAsync();
+            await _socket.SendAsync(new[] { one }, Cancellation);
+        }
+
+        Assert.Equal("imok", await ReadToEndAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Close_notify_after_data_ends_the_connection_while_the_socket_stays_open(bool polls, SslProtocols version)
+    {
+        await EstablishAsync(polls, version);
+        await _tls.WriteAsync(new byte[2], Cancellation);
+        await _tls.ShutdownAsync();
+        await _socket.SendAsync(_network.TakeHeld(), Cancellation);
+
+        await WaitForConnectionsAsync(0);
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Damaged_record_closes_only_its_connection(bool polls, SslProtocols version)
+    {
+        await EstablishAsync(polls, version);
+        await _tls.WriteAsync(new byte[2], Cancellation);
+        byte[] record = _network.TakeHeld();
+        record[^1] ^= 1;
+        await _socket.SendAsync(record, Cancellation);
+
+        await WaitForConnectionsAsync(0);
+        Assert.True(await _fixture.IsServedAsync(_fixture.Authority.Issue("CN=bob")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Incomplete_record_does_not_extend_the_timeout_of_a_connection_without_a_session(bool polls)
+    {
+        await EstablishAsync(polls, SslProtocols.None);
+        await _tls.WriteAsync("ruok"u8.ToArray(), Cancellation);
+        await _socket.SendAsync(_network.TakeHeld().AsMemory(..^1), Cancellation);
+        _fixture.Server.Time.Advance(new CoordinationServerOptions().SessionlessTimeout);
+
+        await WaitForConnectionsAsync(0);
+    }
+
+    [Fact]
+    public async Task Idle_connection_runs_on_the_configured_transport_and_holds_no_buffer()
+    {
+        bool polls = TransportDefault.Kind == TransportKind.Polling;
+        await EstablishAsync(polls, SslProtocols.None);
+        using RawClient client = await _fixture.ConnectAsync(_fixture.Authority.Issue("CN=bob"));
+        await client.CreateAsync("/large", new byte[200_000]);
+        await client.CallAsync(OpCode.Ping, default(EmptyRecord));
+
+        Assert.All(await ConnectionsAsync(), connection => Assert.Equal((polls, 0L), (connection is PolledTlsConnection, connection.HeldBytes)));
+    }
+
+    private async Task ConnectAsync(bool polls, SslProtocols version)
+    {
+        _fixture = await TlsFixture.StartAsync((options, _) => options.Transport = polls ? TransportKind.Polling : TransportKind.Streams);
+        await _socket.ConnectAsync(_fixture.Secure, Cancellation);
+        _network = new HeldStream(_socket);
+        _tls = new SslStream(_network);
+        await _tls.AuthenticateAsClientAsync(_fixture.OptionsOf(_fixture.Authority.Issue("CN=bob"), version), Cancellation);
+    }
+
+    private async Task EstablishAsync(bool polls, SslProtocols version)
+    {
+        await ConnectAsync(polls, version);
+        await _socket.SendAsync(_network.TakeHeld(), Cancellation);
+        await WaitForConnectionsAsync(1);
+    }
+
+    private Task<ClientConnection[]> ConnectionsAsync() =>
+        _fixture.Server.Host.CallAsync(static (_, traffic) => traffic.Clients.Select(static client => client.Connection).ToArray());
+
+    private Task WaitForConnectionsAsync(int count) => Eventually.HoldsAsync(
+        async () => (await ConnectionsAsync()).Length == count, Hang.Limit, () => string.Join('\n', _fixture.Server.Log), Cancellation);
+
+    private async Task<string> ReadToEndAsync()
+    {
+        using StreamReader reader = new(_tls, leaveOpen: true);
+        return await reader.ReadToEndAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
+    }
+
+    /// <summary>Holds written bytes back until the next read, or until the test takes them.</summary>
+    private sealed class HeldStream(Socket socket) : NetworkStream(socket)
+    {
+        private byte[] _held = [];
+
+        public byte[] TakeHeld() => Interlocked.Exchange(ref _held, []);
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            _held = [.. _held, .. buffer.Span];
+            return ValueTask.CompletedTask;
+        }
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            if (_held.Length > 0)
+                await base.WriteAsync(TakeHeld(), cancellationToken);
+            return await base.ReadAsync(buffer, cancellationToken);
+        }
+    }
+}
