@@ -130,5 +130,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The {{ $labels.key }} certificate of {{ $labels.instance }} expires within 14 days, or has expired."
+          summary: "The {{ $labels.key }} certificate of {{ $labels.instance }}, or one of its issuers, expires within 14 days, or has expired."
           runbook: docs/server/alerts.md#coordinationcertificateexpiring

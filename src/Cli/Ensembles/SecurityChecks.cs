@@ -15,7 +15,7 @@ internal static class SecurityChecks
     public static IEnumerable<Finding> Certificates(EnsembleStatus status, TlsOptions tls, DateTimeOffset now)
     {
         List<(string Name, DateTimeOffset? Expiry)> certificates =
-            [.. status.Servers.Select(static server => ($"The certificate of {server.Address}", server.CertificateExpiry))];
+            [.. status.Servers.SelectMany(server => CertificatesOf(server, now).DistinctBy(static found => found.Expiry?.UtcDateTime.Date))];
         if (tls.Enabled)
         {
             SslClientAuthenticationOptions files = AdminHttp.ReadTls(tls);
@@ -82,6 +82,18 @@ internal static class SecurityChecks
                 "Set up a superuser, then restrict the ACL of / with 'coordination acl', or require client certificates.")]
             : [new(Severity.Note, "root-acl", "Clients must authenticate, and each one that does can change /.",
                 "To keep applications apart, add each with 'coordination app add', or set ACLs with 'coordination acl'.")];
+    }
+
+    /// <summary>The certificate that the tool was shown, and the earliest expiry in the chain of each port, as the server reports it.</summary>
+    private static IEnumerable<(string Name, DateTimeOffset? Expiry)> CertificatesOf(EnsembleServer server, DateTimeOffset now)
+    {
+        yield return ($"The certificate of {server.Address}", server.CertificateExpiry);
+        foreach (string port in (string[])["quorum", "client", "admin"])
+        {
+            string? metric = server.Metrics.GetValueOrDefault($"zk_{port}_tls_certificate_expiry_seconds");
+            if (int.TryParse(metric, CultureInfo.InvariantCulture, out int seconds))
+                yield return ($"The certificate for the {port} port of {server.Address}, or one of its issuers,", now.AddSeconds(seconds));
+        }
     }
 
     private static DateTimeOffset ExpiryOf(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());

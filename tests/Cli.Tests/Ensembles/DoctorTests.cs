@@ -112,6 +112,18 @@ public sealed class DoctorTests
             new() { Servers = [Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }] }, new(),
                 DateTimeOffset.UnixEpoch)));
 
+    [Theory]
+    [InlineData("259200", "certificate Error")]
+    [InlineData("-5", "certificate Error")]
+    [InlineData("71280000", "")]
+    public void Doctor_reports_the_expiry_of_a_chain_that_only_members_see(string seconds, string expected)
+    {
+        Dictionary<string, string> metrics = new() { ["zk_quorum_tls_certificate_expiry_seconds"] = seconds };
+
+        Assert.Equal(expected, Describe(SecurityChecks.Certificates(
+            new() { Servers = [Healthy with { Metrics = metrics }] }, new(), DateTimeOffset.UnixEpoch)));
+    }
+
     private static string Describe(IEnumerable<Finding> findings) =>
         string.Join(", ", findings.Select(static finding => $"{finding.Check} {finding.Severity}"));
 }
