@@ -68,8 +68,8 @@ internal sealed partial class ServerLog
     private static partial void LogQuorumLost(ILogger logger, string reason);
 
     [LoggerMessage(722, LogLevel.Warning,
-        "Cannot reach a quorum: {Reason}. This server accepts no writes until it finds a leader. Start those servers, or check that "
-        + "their election ports are reachable")]
+        "Cannot reach a quorum: {Reason}. This server accepts no writes until it finds a leader. Check that those servers are running, "
+        + "and that their election ports are reachable")]
     private static partial void LogNoQuorum(ILogger logger, string reason);
 
     [LoggerMessage(723, LogLevel.Warning, "This server won the election but cannot lead: {Reason}. Starting another election")]

@@ -41,8 +41,8 @@ internal sealed record VoterContact
         { DialFailure: { } failure } =>
             $"Connections to its election port fail: {failure.TrimEnd('.')}. If it is running, check its log, its address and firewalls.",
         { WasDialed: true } =>
-            "A server listens on its election port, but does not keep or return connections. Check its log and its myid file, and that it "
-            + $"can connect to server {myId}.",
+            "A server listens on its election port, but does not keep or return connections. Check its log and its myid file, whether it "
+            + $"can connect to server {myId}, and whether another server has the id {myId}.",
         { HasEverVoted: true } => "Its election connection has closed. If it is running, check its log and the network.",
         _ => null,
     };
