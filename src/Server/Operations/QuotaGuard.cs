@@ -41,7 +41,11 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce,
             return true;
 
         Report(quota, now, $"{quota.Path} [current {what}={wanted}, {(isHard ? "hard" : "soft")}{limitName}={limit}]");
-        return !(isHard && enforce);
+        if (!isHard || !enforce)
+            return true;
+
+        quota.Rejected++;
+        return false;
     }
 
     private void Report(Quota quota, long now, string text)

@@ -16,6 +16,9 @@ internal sealed class Quota(string path)
 
     /// <summary>The transaction time at which the quota was last reported as exceeded.</summary>
     public long? ReportedAt { get; set; }
+
+    /// <summary>The number of writes that this server has rejected because of the quota.</summary>
+    public long Rejected { get; set; }
 }
 
 /// <summary>
@@ -67,6 +70,8 @@ internal sealed class QuotaTable
     }
 
     public bool IsEmpty => _quotas.Count == 0;
+
+    public IEnumerable<Quota> All => _quotas.Values;
 
     public static string LimitsOf(string path) => Root + path + LimitsName;
 

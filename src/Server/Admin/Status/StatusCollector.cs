@@ -9,7 +9,7 @@ using Coordination.Server.Runtime.Clients;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Creates the <see cref="ServerStatus"/>. It runs on the event loop, so it only copies counters and never walks the tree.
+/// Creates the <see cref="ServerStatus"/>. It runs on the event loop, so it only reads counters and quotas, and never walks the tree.
 /// </summary>
 internal static class StatusCollector
 {
@@ -39,6 +39,7 @@ internal static class StatusCollector
         // A failed server provides no status, so this value is always 0 here. The Prometheus endpoint reports 1 after a failure.
         metrics.Counter("unrecoverable_error_count", 0);
         AddTree(metrics, server);
+        QuotaMetrics.Add(metrics, server.State.Quotas, server.State.Tree);
         AddConnections(metrics, server, traffic);
         AddRequests(metrics, server.Statistics, server.Metrics.Events);
         AddStorage(metrics, server);
@@ -80,6 +81,8 @@ internal static class StatusCollector
         if (replica.MaxTreeBytes > 0)
             metrics.Gauge("memory_tree_limit_bytes", replica.MaxTreeBytes);
         metrics.Counter("memory_rejected_writes", replica.GrowthRejected);
+        metrics.Gauge("memory_watch_bytes", server.Watches.Bytes);
+        metrics.Counter("memory_rejected_watches", server.Watches.Statistics.Rejected);
         metrics.Counter("digest_mismatches_count", server.Metrics.Recovery.DigestMismatches + replica.DigestMismatches);
         metrics.Gauge("watch_count", replica.WatchCount);
         metrics.Basic("node_created_watch_count", server.Watches.Statistics.Of(WatchEventType.NodeCreated));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Replication;
 using Coordination.Server.Statistics;
@@ -36,6 +37,31 @@ public sealed class PrometheusTests : IDisposable
         Assert.Equal(["zk_p50_readlatency", "zk_p95_readlatency", "zk_p99_readlatency", "zk_p999_readlatency"],
             mntr.Keys.Where(static key => key.StartsWith("zk_p", StringComparison.Ordinal)
                 && key.EndsWith("_readlatency", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Quota_metrics_add_up_the_quotas_under_a_top_level_znode_and_count_only_rejected_writes()
+    {
+        CoordinationServerOptions options = HttpProbe.Options(_directory.Path);
+        options.EnforceQuota = true;
+        await using TestServer server = await TestServer.StartAsync(options);
+        using RawClient client = await server.ConnectAsync();
+        await client.CreateAsync("/a", []);
+        await client.CreateAsync("/zookeeper/quota/a", []);
+        foreach ((string path, string limits) in new[] { ("/a/hard", "count=9,bytes=-1=;countHardLimit=1"), ("/a/soft", "count=1,bytes=50") })
+        {
+            await client.CreateAsync(path, [1, 2, 3]);
+            await client.CreateAsync($"/zookeeper/quota{path}", []);
+            await client.CreateAsync($"/zookeeper/quota{path}/zookeeper_limits", Encoding.UTF8.GetBytes(limits));
+            await client.CreateAsync($"/zookeeper/quota{path}/zookeeper_stats", []);
+            await client.SendAsync(OpCode.Create, RawRequests.Create($"{path}/over", [1]));
+            await client.ReadReplyAsync();
+        }
+
+        string[] names = ["count_limit", "bytes_limit", "count_usage", "bytes_usage", "exceeded_error"];
+        (Dictionary<string, double> samples, Dictionary<string, string> mntr) = (await server.Host.SamplesAsync(), await server.Host.MntrAsync());
+        Assert.Equal([2.0, 50, 3, 7, 1], names.Select(name => samples[$"quota_{name}_per_namespace{{key=\"a\"}}"]));
+        Assert.Equal(["2", "50", "3", "7", "1"], names.Select(name => mntr[$"zk_a_quota_{name}_per_namespace"]));
     }
 
     [Fact]

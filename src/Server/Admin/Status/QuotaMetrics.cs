@@ -1,0 +1,43 @@
+using Coordination.Server.Operations;
+using Coordination.Server.Tree;
+
+namespace Coordination.Server.Admin;
+
+/// <summary>Apache's quota metrics: the sums over all quotas under each top-level znode.</summary>
+internal static class QuotaMetrics
+{
+    /// <summary>The most top-level znodes to report, because clients can create quotas.</summary>
+    public const int Capacity = 1000;
+
+    private const long None = -1;
+
+    public static void Add(MetricList metrics, QuotaTable quotas, DataTree tree)
+    {
+        foreach (IGrouping<string, Quota> group in quotas.All.GroupBy(NamespaceOf, StringComparer.Ordinal).Take(Capacity))
+        {
+            (long countLimit, long bytesLimit, long count, long bytes, long rejected) = (None, None, None, None, 0);
+            foreach (Quota quota in group)
+            {
+                (QuotaText limits, QuotaText usage) = (Read(tree, quota.LimitsPath), Read(tree, quota.UsagePath));
+                countLimit = Sum(countLimit, limits.CountHardLimit > None ? limits.CountHardLimit.Value : limits.Count);
+                bytesLimit = Sum(bytesLimit, limits.ByteHardLimit > None ? limits.ByteHardLimit.Value : limits.Bytes);
+                count = Sum(count, usage.Count);
+                bytes = Sum(bytes, usage.Bytes);
+                rejected += quota.Rejected;
+            }
+
+            metrics.Gauge("quota_count_limit_per_namespace", countLimit, group.Key);
+            metrics.Gauge("quota_bytes_limit_per_namespace", bytesLimit, group.Key);
+            metrics.Gauge("quota_count_usage_per_namespace", count, group.Key);
+            metrics.Gauge("quota_bytes_usage_per_namespace", bytes, group.Key);
+            metrics.Counter("quota_exceeded_error_per_namespace", rejected, group.Key);
+        }
+    }
+
+    private static string NamespaceOf(Quota quota) => quota.Path.IndexOf('/', 1) is > 0 and var end ? quota.Path[1..end] : quota.Path[1..];
+
+    private static QuotaText Read(DataTree tree, string path) => tree.Find(path) is { } znode ? QuotaText.Read(znode.Data.Span) : new();
+
+    /// <summary>Adds a value unless it is not set. Apache adds -1 for each such value.</summary>
+    private static long Sum(long total, long value) => value < 0 ? total : long.CreateSaturating((Int128)Math.Max(total, 0) + value);
+}
