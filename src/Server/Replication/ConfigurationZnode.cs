@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
+using Coordination.Server.Tree;
 
 namespace Coordination.Server.Replication;
 
@@ -36,6 +37,21 @@ internal static class ConfigurationZnode
         if (context.Ensemble.Options.ReconfigEnabled && !isNewer)
             return;
 
+        Write(configuration, znode, context, state);
+    }
+
+    /// <summary>
+    /// Writes the active configuration if the znode shows other addresses for the same version, because an operator has edited the stored
+    /// list. Clients build the next list from the znode, and would otherwise bring the old addresses back.
+    /// </summary>
+    public static void ShowEdits(QuorumConfiguration configuration, ReplicaContext context, CommittedState state)
+    {
+        if (ReconfigOperation.ReadFromTree(state.Tree) is { } shown && shown.Version == configuration.Version && !shown.HasSameMembers(configuration))
+            Write(configuration, state.Tree.Find(ReconfigOperation.ConfigPath)!.Value, context, state);
+    }
+
+    private static void Write(QuorumConfiguration configuration, Znode znode, ReplicaContext context, CommittedState state)
+    {
         byte[] text = Encoding.UTF8.GetBytes(configuration.ToString());
         if (znode.Data.Span.SequenceEqual(text))
             return;

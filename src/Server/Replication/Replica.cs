@@ -427,6 +427,10 @@ internal sealed class Replica : IPeerEvents
 
         if (_unfinished.Exist)
             _unfinished.Abandon();
+
+        // Do this after catching up, which can apply an old reconfig transaction.
+        if (!_context.IsStandalone && _context.Ensemble.Options.ReconfigEnabled)
+            ConfigurationZnode.ShowEdits(_context.Ensemble.Membership.Committed, _context, State);
         _serving.Start();
         _applied.BeginEpoch(Status.Epoch);
         if (_serving.IsLeading)
