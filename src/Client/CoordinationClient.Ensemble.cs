@@ -70,8 +70,10 @@ public sealed partial class CoordinationClient
         .Subscribe(
             configuration =>
             {
-                if (EnsembleServers.Of(configuration) is { } servers)
+                if (EnsembleServers.Of(configuration, tls: _loop.Tls is not null) is { } servers)
                     _loop.Follow(servers);
+                else
+                    _log.EnsembleLacksPorts(_loop.Tls is null ? "client port" : "TLS port");
             },
             static _ => { });
 

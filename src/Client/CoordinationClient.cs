@@ -26,8 +26,6 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _options = options.Clone();
         if (CoordinationOptionsRules.FirstViolation(_options) is { } violation)
             throw new ArgumentException(violation, nameof(options));
-        if (_options.FollowEnsemble && services?.ConfigureTls is not null)
-            throw new ArgumentException(CoordinationOptionsRules.FollowEnsembleWithTls, nameof(options));
 
         ICoordinationEndpoint? endpoint = _options.ConnectionString.Length == 0 ? services?.Endpoint : null;
         if (_options.ConnectionString.Length == 0 && BuildTool.Current is { } tool)

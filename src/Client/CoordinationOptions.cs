@@ -89,7 +89,10 @@ public sealed class CoordinationOptions
     /// Gets or sets a value indicating whether the client, once connected, takes its server list from the ensemble configuration. You can
     /// then add and remove servers without changing the connection string.
     /// </summary>
-    /// <remarks>The addresses in the configuration must be reachable from this client. This option cannot be used with TLS.</remarks>
+    /// <remarks>
+    /// The addresses in the configuration must be reachable from this client. With TLS, the client uses the members' TLS addresses. If a
+    /// member lists no suitable address, the client logs a warning and keeps its server list.
+    /// </remarks>
     public bool FollowEnsemble { get; set; }
 
     /// <summary>

@@ -3,12 +3,6 @@ namespace Coordination.Client;
 /// <summary>Validates client options, individually and in combination.</summary>
 internal static class CoordinationOptionsRules
 {
-    /// <summary>
-    /// The error message for <c>FollowEnsemble</c> with TLS. Other classes use it when a callback, not an option, enables TLS.
-    /// </summary>
-    public const string FollowEnsembleWithTls =
-        $"{nameof(CoordinationOptions.FollowEnsemble)} cannot be used with TLS: the ensemble configuration does not list the secure ports.";
-
     private const int SendAttemptsLimit = 100;
     private const string AsDuration = " (in configuration, write 20 seconds as 00:00:20)";
 
@@ -51,8 +45,6 @@ internal static class CoordinationOptionsRules
             yield return $"{nameof(options.DefaultAccess)} must be Everyone, Creator or CreatorAndReaders, but is {options.DefaultAccess}.";
         if (options.SharedServicesPath is { } shared && Protocol.ZnodePath.Violation(shared) is { } reason)
             yield return $"{nameof(options.SharedServicesPath)} '{shared}' is not a valid znode path: {reason}.";
-        if (options is { Tls.Enabled: true, FollowEnsemble: true })
-            yield return FollowEnsembleWithTls;
         foreach (string violation in options.Sasl.Violations())
             yield return violation;
         foreach (CoordinationCredential credential in options.Credentials)

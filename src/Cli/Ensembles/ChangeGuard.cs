@@ -18,6 +18,7 @@ internal static class ChangeGuard
         EnsembleStatus status = await GetStatusAsync(call, Voters(wanted).Except(Voters(current)).FirstOrDefault(), cancellationToken);
         if (await CheckAsync(current, wanted, status, cancellationToken) is { } warning)
             call.Output.Warning(warning);
+        await RequireListedAddressesAsync([.. Voters(current).Intersect(Voters(wanted))], status, cancellationToken);
     }
 
     /// <summary>Throws if the change is unsafe, and returns a warning if the tool cannot tell which voters are running.</summary>
@@ -66,6 +67,27 @@ internal static class ChangeGuard
             : null;
     }
 
+    /// <summary>
+    /// Throws if a running voter listens somewhere else than the list says, because the change would overwrite its file with that list. A
+    /// failed probe counts only if this machine can reach another voter's election port.
+    /// </summary>
+    private static async Task RequireListedAddressesAsync(QuorumMember[] kept, EnsembleStatus status, CancellationToken cancellationToken)
+    {
+        bool[] answers = await Task.WhenAll(kept.Select(voter => AcceptsAsync(voter, cancellationToken)));
+        if (!answers.Contains(true))
+            return;
+
+        foreach (QuorumMember voter in kept.Where((_, i) => !answers[i]))
+        {
+            if (await IsRunningAsync(voter, status, cancellationToken))
+            {
+                throw RejectionError(
+                    $"Member {voter.Id} is running, but does not answer at its listed address, {voter.Addresses[0].Election}. The change "
+                    + "would write that address to all members. If you edited their files, restart all members first.");
+            }
+        }
+    }
+
     private static QuorumMember[] Voters(QuorumConfiguration list) => [.. list.Members.Where(static member => member.IsParticipant)];
 
     private static int Majority(QuorumMember[] voters) => (voters.Length / 2) + 1;
@@ -78,7 +100,7 @@ internal static class ChangeGuard
     {
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
         options.ConnectionString = options.ConnectionString.Split('/')[0];
-        if (!options.Tls.Enabled && joining is not null && ClientAddressOf(joining) is { } address)
+        if (joining is not null && ClientAddressOf(joining, options.Tls.Enabled) is { } address)
             options.ConnectionString += $",{address}";
 
         await using CoordinationClient client = ClientSettings.CreateClient(options);
@@ -113,15 +135,17 @@ internal static class ChangeGuard
     private static async Task<bool> IsRunningAsync(QuorumMember member, EnsembleStatus status, CancellationToken cancellationToken)
     {
         string[]? inSync = status.Leader?.Diagnostics.GetValueOrDefault("in_sync")?.Split(',');
-        EnsembleServer[] own = [.. status.Servers.Where(server => server.Id == member.Id || server.Address == ClientAddressOf(member))];
+        string?[] addresses = [ClientAddressOf(member, tls: false), ClientAddressOf(member, tls: true)];
+        EnsembleServer[] own = [.. status.Servers.Where(server => server.Id == member.Id || addresses.Contains(server.Address, StringComparer.Ordinal))];
         return inSync is null && own.Length == 0
             ? await AcceptsAsync(member, cancellationToken)
             : inSync?.Contains($"{member.Id}", StringComparer.Ordinal) == true || Array.Exists(own, SplitCheck.IsServingMember);
     }
 
-    private static string? ClientAddressOf(QuorumMember member) => member.ClientAddress is { Port: > 0 } client
-        ? (client.IsWildcard ? client with { Host = member.Addresses[0].Host } : client).ToString()
-        : null;
+    private static string? ClientAddressOf(QuorumMember member, bool tls) =>
+        (tls ? member.SecureClientAddress : member.ClientAddress) is { Port: > 0 } client
+            ? (client.IsWildcard ? client with { Host = member.Addresses[0].Host } : client).ToString()
+            : null;
 
     private static async Task<bool> AnyAcceptsAsync(QuorumMember[] voters, CancellationToken cancellationToken) =>
         (await Task.WhenAll(voters.Select(voter => AcceptsAsync(voter, cancellationToken)))).Contains(true);

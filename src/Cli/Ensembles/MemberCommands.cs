@@ -24,6 +24,8 @@ internal sealed class AddMemberCommand : CliCommand
 
     private readonly Option<int?> _clientPort =
         new("--client-port") { Description = "The member's plain-text client port. Omit it if there is only TLS." };
+    private readonly Option<int?> _tlsPort =
+        new("--tls-port") { Description = "The member's TLS client port, to list it for clients. All members and clients need 0.3.0 or later." };
     private readonly Option<bool> _observer = new("--observer") { Description = "Add a member that does not vote." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Change the addresses or the role of an existing member." };
     private readonly Option<bool> _force = Membership.ForceOption();
@@ -36,6 +38,7 @@ internal sealed class AddMemberCommand : CliCommand
     {
         Add(_member);
         Add(_clientPort);
+        Add(_tlsPort);
         Add(_observer);
         Add(_replace);
         Add(_force);
@@ -59,24 +62,29 @@ internal sealed class AddMemberCommand : CliCommand
         }
 
         QuorumMember[] others = [.. current.Members.Where(member => member.Id != joining.Id)];
-        if (current.Find(joining.Id) is { } existing && !call.Get(_replace))
+        QuorumMember? existing = current.Find(joining.Id);
+        if (existing is not null && !call.Get(_replace))
             throw new CliException(
                 ExitCodes.Conflict, $"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace.");
         if (Array.Find(others, other => Listeners(other).Intersect(Listeners(joining)).Any()) is { } clash)
             throw new CliException(ExitCodes.Conflict, $"Member {clash.Id} already uses one of these addresses: {clash}.");
-        if (joining.ClientAddress is null && current.Members.All(static member => member.ClientAddress is not null))
+        if (joining is { ClientAddress: null, SecureClientAddress: null } && current.Members.All(static member => member.ClientAddress is not null))
             throw CliException.Usage("The other members list a client port, so this one needs one too. Pass --client-port.");
+        if (existing is null && joining.SecureClientAddress is null && others.All(static member => member.SecureClientAddress is not null))
+            throw CliException.Usage("The other members list a TLS port, so this one needs one too. Pass --tls-port.");
 
         await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
         call.Output.Note($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader.");
+        if (existing is not null && (existing.ClientAddress, existing.SecureClientAddress) != (joining.ClientAddress, joining.SecureClientAddress))
+            call.Output.Warning($"If member {joining.Id} is a Coordination server, it keeps its current client ports until you restart it.");
         if (joining.ClientAddress is { } plain && ClientSettings.UsesTls(await call.Connection.GetSettingsAsync(cancellationToken)))
             call.Output.Warning($"Member {joining.Id} accepts clients without TLS on port {plain.Port} from its next start.");
         return ExitCodes.Success;
     }
 
     private static IEnumerable<HostPort> Listeners(QuorumMember member) => member.Addresses
-        .SelectMany(address => new[] { address.QuorumPort, address.ElectionPort, member.ClientAddress?.Port }.OfType<int>()
-            .Select(port => new HostPort(address.Host.ToLowerInvariant(), port)));
+        .SelectMany(address => new[] { address.QuorumPort, address.ElectionPort, member.ClientAddress?.Port, member.SecureClientAddress?.Port }
+            .OfType<int>().Select(port => new HostPort(address.Host.ToLowerInvariant(), port)));
 
     private QuorumMember Parse(Invocation call)
     {
@@ -94,8 +102,11 @@ internal sealed class AddMemberCommand : CliCommand
             if (addresses.Any(static c => c is ',' or '\\' || char.IsWhiteSpace(c)))
                 throw new FormatException("it contains a comma, a backslash or a space");
 
-            QuorumMember member = QuorumMember.Parse(id, call.Get(_clientPort) is { } port ? $"{addresses.Split(';')[0]};{port}" : addresses);
-            return call.Get(_observer) ? new(id, QuorumRole.Observer, member.Addresses, member.ClientAddress) : member;
+            QuorumMember typed = QuorumMember.Parse(id, addresses);
+            string plain = call.Get(_clientPort) is { } port ? $"{port}" : $"{typed.ClientAddress}";
+            string secure = call.Get(_tlsPort) is { } tlsPort ? $"{tlsPort}" : $"{typed.SecureClientAddress}";
+            QuorumRole role = call.Get(_observer) ? QuorumRole.Observer : typed.Role;
+            return QuorumMember.Parse(id, $"{string.Join('|', typed.Addresses)}:{role};{plain};{secure}");
         }
         catch (FormatException e)
         {

@@ -32,7 +32,7 @@ internal static class Membership
             throw new CliException(
                 ExitCodes.Rejected, "The ensemble uses groups. Change them together with the members, with the SDK's ReconfigureAsync.");
 
-        // Send the complete member list, because an incremental reconfig rejects a member without a plain-text client port.
+        // Send the complete member list, because an incremental reconfig rejects a member that lists no client port.
         var wanted = new QuorumConfiguration(members, current.Version);
         if (!force)
             await ChangeGuard.RequireSafeAsync(call, current, wanted, cancellationToken);
@@ -49,7 +49,7 @@ internal static class Membership
             if (!result.HasSameMembers(wanted))
                 throw;
         }
-        catch (CoordinationException e) when (Explain(e.Code) is { } reason)
+        catch (CoordinationException e) when (Explain(e.Code, wanted) is { } reason)
         {
             throw new CliException(CliException.CodeOf(e.Code), $"The members were not changed. {reason}", e);
         }
@@ -69,6 +69,7 @@ internal static class Membership
             member.Addresses[0].QuorumPort,
             member.Addresses[0].ElectionPort,
             ClientAddress = member.ClientAddress?.ToString(),
+            SecureClientAddress = member.SecureClientAddress?.ToString(),
         });
         if (call.Json)
         {
@@ -76,10 +77,14 @@ internal static class Membership
             return;
         }
 
+        string[] IfTls(string cell) => ListsTlsPort(configuration) ? [cell] : [];
         call.Output.Table(
-            ["ID", "ROLE", "HOST", "QUORUM PORT", "ELECTION PORT", "CLIENT ADDRESS"],
-            members.Select(static IReadOnlyList<string?> (member) =>
-                [Text(member.Id), member.Role, member.Host, Text(member.QuorumPort), Text(member.ElectionPort), member.ClientAddress ?? "-"]));
+            ["ID", "ROLE", "HOST", "QUORUM PORT", "ELECTION PORT", "CLIENT ADDRESS", .. IfTls("TLS ADDRESS")],
+            members.Select(IReadOnlyList<string?> (member) =>
+            [
+                Text(member.Id), member.Role, member.Host, Text(member.QuorumPort), Text(member.ElectionPort), member.ClientAddress ?? "-",
+                .. IfTls(member.SecureClientAddress ?? "-"),
+            ]));
     }
 
     /// <summary>Returns advice if the number of voters is unsuitable, or else null.</summary>
@@ -91,15 +96,19 @@ internal static class Membership
         _ => null,
     };
 
+    private static bool ListsTlsPort(QuorumConfiguration list) => list.Members.Any(static member => member.SecureClientAddress is not null);
+
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string? Explain(ErrorCode code) => code switch
+    private static string? Explain(ErrorCode code, QuorumConfiguration wanted) => code switch
     {
         ErrorCode.ReconfigDisabled => "Set reconfigEnabled=true on every member, and restart them one at a time.",
         ErrorCode.NoAuth => "This needs write permission on /zookeeper/config. Authenticate as the superuser.",
         ErrorCode.NewConfigNoQuorum =>
             "A majority of the new members is not following the leader. Start them first, and check 'coordination status'.",
         ErrorCode.ReconfigInProgress or ErrorCode.BadVersion => "Another change came first. Check 'coordination members list', and try again.",
+        ErrorCode.BadArguments when ListsTlsPort(wanted) && wanted.Members.Count(static member => member.IsParticipant) > 1 =>
+            "To list a TLS port, every member must run Coordination 0.3.0 or later and be connected to the leader. Check 'coordination status'.",
         ErrorCode.BadArguments => "The server rejected the new list. Without standaloneEnabled=false, an ensemble needs at least two voters.",
         _ => null,
     };

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Client;
@@ -19,11 +18,6 @@ internal sealed class CoordinationOptionsValidator(string optionsName, IServiceP
                 $"{nameof(options.ConnectionString)} is empty and no embedded server is registered. "
                 + $"Set it, for example to '{ConnectionStringParser.Example}', or add an embedded server."
                 + (key is null ? " AddCoordination() without arguments reads it from ConnectionStrings:Coordination." : ""));
-        if (options is { FollowEnsemble: true, Tls.Enabled: false } && IsEncryptedByCode())
-            violations.Add(CoordinationOptionsRules.FollowEnsembleWithTls);
         return violations.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(violations);
     }
-
-    private bool IsEncryptedByCode() =>
-        services.GetRequiredService<IOptionsMonitor<CoordinationHooks>>().Get(optionsName).ConfigureTls is not null;
 }

@@ -66,6 +66,9 @@ internal static partial class Log
     [LoggerMessage(40, LogLevel.Warning, "Cannot read the ensemble's members. Keeping the current server list and retrying")]
     public static partial void EnsembleNotFollowed(this ILogger logger, Exception exception);
 
+    [LoggerMessage(41, LogLevel.Warning, "FollowEnsemble keeps the current server list, because a member lists no {Port}. Add it to each server.N line")]
+    public static partial void EnsembleLacksPorts(this ILogger logger, string port);
+
     [LoggerMessage(16, LogLevel.Error, "SASL authentication with {Server} failed, and the client is closed: {Reason}")]
     public static partial void SaslFailed(this ILogger logger, string server, string reason);
 

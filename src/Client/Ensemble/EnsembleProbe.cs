@@ -88,7 +88,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
     /// <summary>Creates probes for the members that the connection string does not list.</summary>
     private ServerProbe[] Unlisted(List<ServerProbe> listed, EnsembleServer[] responses, QuorumConfiguration? configuration, TimeSpan timeout)
     {
-        if (configuration is null || tls is not null)
+        if (configuration is null)
             return [];
 
         // Behind NAT (such as a container's published ports), a connection string address can reach a member without matching its address
@@ -97,7 +97,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         if (listed.Where((probe, i) => probe.Id is null && responses[i].Role != ServerRole.Standalone).Count() >= missing.Length)
             return [];
 
-        return [.. missing.Where(static member => MemberMatcher.ClientAddressOf(member) is not null)
-            .Select(member => new ServerProbe(MemberMatcher.ClientAddressOf(member)!.Value, tls: null, timeout, Time) { Id = member.Id })];
+        return [.. missing.Where(member => EnsembleServers.AddressOf(member, tls is not null) is not null)
+            .Select(member => new ServerProbe(EnsembleServers.AddressOf(member, tls is not null)!.Value, tls, timeout, Time) { Id = member.Id })];
     }
 }

@@ -7,11 +7,6 @@ namespace Coordination.Client;
 /// <summary>Matches connection string addresses to ensemble members, although the member list may name the same host differently.</summary>
 internal static class MemberMatcher
 {
-    /// <summary>The address where a member accepts plain-text clients, if the member list has it.</summary>
-    public static ServerAddress? ClientAddressOf(QuorumMember member) => member.ClientAddress is { Port: > 0 } client
-        ? new ServerAddress(client.IsWildcard ? member.Addresses[0].Host : client.Host, client.Port)
-        : null;
-
     /// <summary>Sets the member ID of each unidentified probe whose address matches exactly one member.</summary>
     public static async Task IdentifyAsync(
         IReadOnlyList<ServerProbe> probes,
@@ -24,7 +19,7 @@ internal static class MemberMatcher
         if (probes.All(static probe => probe.Id is not null))
             return;
 
-        string[] hosts = [.. probes.Select(static probe => probe.Address.Host).Concat(configuration.Members.Select(HostOf))
+        string[] hosts = [.. probes.Select(static probe => probe.Address.Host).Concat(configuration.Members.Select(member => HostOf(member, tls)))
             .Distinct(StringComparer.OrdinalIgnoreCase)];
         IPAddress[][] resolved = await Task.WhenAll(hosts.Select(host => ResolveAsync(host, timeout, time, cancellationToken)));
         Dictionary<string, IPAddress[]> addresses = hosts.Zip(resolved).ToDictionary(StringComparer.OrdinalIgnoreCase);
@@ -33,15 +28,16 @@ internal static class MemberMatcher
 
         foreach (ServerProbe probe in probes.Where(static probe => probe.Id is null))
         {
-            // The member list has no secure ports, so with TLS only the host can identify a member.
-            QuorumMember[] candidates = [.. configuration.Members.Where(member => SameHost(HostOf(member), probe.Address.Host)
-                && (tls || ClientAddressOf(member) is not { } client || client.Port == probe.Address.Port))];
+            // If the member list lacks the port, only the host can identify a member.
+            QuorumMember[] candidates = [.. configuration.Members.Where(member => SameHost(HostOf(member, tls), probe.Address.Host)
+                && (EnsembleServers.AddressOf(member, tls) is not { } client || client.Port == probe.Address.Port))];
             if (candidates is [var only])
                 probe.Id = only.Id;
         }
     }
 
-    private static string HostOf(QuorumMember member) => ClientAddressOf(member)?.Host ?? member.Addresses[0].Host;
+    private static string HostOf(QuorumMember member, bool tls) =>
+        (EnsembleServers.AddressOf(member, tls) ?? EnsembleServers.AddressOf(member, tls: false))?.Host ?? member.Addresses[0].Host;
 
     private static async Task<IPAddress[]> ResolveAsync(string host, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {

@@ -31,6 +31,11 @@ public readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion, l
     /// </summary>
     public const int ExtendedVersion = 0x10002;
 
+    /// <summary>
+    /// The protocol version that Coordination servers send since 0.3.0. They can read a <see cref="QuorumMember.SecureClientAddress"/>.
+    /// </summary>
+    public const int SecureAddressVersion = 0x10003;
+
     /// <summary>Gets a value indicating whether the learner is a Coordination server.</summary>
     public bool IsOwn => ProtocolVersion >= OwnVersion;
 

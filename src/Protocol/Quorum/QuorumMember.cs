@@ -68,6 +68,12 @@ public sealed class QuorumMember : IEquatable<QuorumMember>
     /// </summary>
     public HostPort? ClientAddress { get; }
 
+    /// <summary>
+    /// Gets the address that clients connect to with TLS, or <see langword="null"/> if the entry has none. Servers and clients older than
+    /// Coordination 0.3.0 or Apache ZooKeeper 3.10 cannot parse an entry that has one.
+    /// </summary>
+    public HostPort? SecureClientAddress { get; init; }
+
     /// <summary>Gets a value indicating whether the server votes.</summary>
     public bool IsParticipant => Role == QuorumRole.Participant;
 
@@ -75,15 +81,15 @@ public sealed class QuorumMember : IEquatable<QuorumMember>
     /// <param name="id">The server ID, N.</param>
     /// <param name="text">
     /// One or more <c>host:quorumPort:electionPort[:role]</c> addresses separated by <c>|</c>, optionally followed by
-    /// <c>;[clientHost:]clientPort</c>.
+    /// <c>;[clientHost:]clientPort</c> and <c>;[tlsHost:]tlsPort</c>. Either can be empty, as in <c>;;2281</c>.
     /// </param>
     /// <returns>The member.</returns>
     /// <exception cref="FormatException">The text is not in the expected format. The message gives the reason.</exception>
     public static QuorumMember Parse(long id, string text)
     {
         string[] parts = text.Split(';');
-        if (parts.Length > 2)
-            throw new FormatException("only one client address is supported; a second one requires Apache ZooKeeper 3.10 or later");
+        if (parts.Length > 3)
+            throw new FormatException("it has more than two client addresses; write ;clientPort;tlsPort");
 
         QuorumRole? role = null;
         string[] servers = parts[0].Split('|');
@@ -96,28 +102,35 @@ public sealed class QuorumMember : IEquatable<QuorumMember>
             role = own ?? role;
         }
 
-        return new QuorumMember(id, role ?? QuorumRole.Participant, addresses, parts.Length == 2 ? ParseClient(parts[1]) : null);
+        QuorumMember member = new(id, role ?? QuorumRole.Participant, addresses, ParseClient(parts.ElementAtOrDefault(1)))
+        {
+            SecureClientAddress = ParseClient(parts.ElementAtOrDefault(2)),
+        };
+        return member.HasClientPortClash() ? throw new FormatException("it uses the same port for plain-text and TLS clients") : member;
     }
 
     /// <inheritdoc/>
     public bool Equals(QuorumMember? other) =>
         other is not null && Id == other.Id && Role == other.Role && ClientAddress == other.ClientAddress
-        && _addresses.AsSpan().SequenceEqual(other._addresses);
+        && SecureClientAddress == other.SecureClientAddress && _addresses.AsSpan().SequenceEqual(other._addresses);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as QuorumMember);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Id, Role, ClientAddress, _addresses[0]);
+    public override int GetHashCode() => HashCode.Combine(Id, Role, ClientAddress, SecureClientAddress, _addresses[0]);
 
     /// <summary>Formats the value of the <c>server.N</c> entry as Apache ZooKeeper does, always including the role.</summary>
     /// <returns>The text that follows <c>server.N=</c>.</returns>
     public override string ToString()
     {
         string role = IsParticipant ? "participant" : "observer";
-        string client = ClientAddress is { } address ? $";{address}" : "";
-        return $"{string.Join('|', _addresses)}:{role}{client}";
+        return $"{string.Join('|', _addresses)}:{role};{ClientAddress};{SecureClientAddress}".TrimEnd(';');
     }
+
+    private bool HasClientPortClash() =>
+        ClientAddress is { Port: > 0 } plain && SecureClientAddress is { } secure && plain.Port == secure.Port
+        && (plain == secure || plain.IsWildcard || secure.IsWildcard);
 
     private static QuorumAddress ParseAddress(string text, out QuorumRole? role)
     {
@@ -138,8 +151,10 @@ public sealed class QuorumMember : IEquatable<QuorumMember>
         : text.Trim().Equals("observer", StringComparison.OrdinalIgnoreCase) ? QuorumRole.Observer
         : throw new FormatException($"'{text}' is not a valid role; use participant or observer");
 
-    private static HostPort ParseClient(string text)
+    private static HostPort? ParseClient(string? text)
     {
+        if (string.IsNullOrWhiteSpace(text))
+            return null;
         if (HostPort.TryParsePort(text, out int port))
             return new HostPort("0.0.0.0", port);
         return HostPort.TryParse(text, out HostPort address)

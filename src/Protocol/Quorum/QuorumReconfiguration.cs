@@ -52,7 +52,9 @@ public static class QuorumReconfiguration
         try
         {
             QuorumMember member = QuorumMember.Parse(Number(parts[0][(parts[0].LastIndexOf('.') + 1)..]), parts[1]);
-            return member.ClientAddress is null ? throw Invalid($"'{text}' has no client port, which a joining server requires") : member;
+            return member is { ClientAddress: null, SecureClientAddress: null }
+                ? throw Invalid($"'{text}' has no client port, which a joining server requires")
+                : member;
         }
         catch (FormatException error) when (error is not QuorumConfigurationException)
         {
@@ -72,7 +74,7 @@ public static class QuorumReconfiguration
     private static IEnumerable<HostPort> AddressesOf(QuorumMember member)
     {
         IEnumerable<HostPort> addresses = member.Addresses.SelectMany(address => new[] { address.Quorum, address.Election });
-        return member.ClientAddress is { } client ? addresses.Append(client) : addresses;
+        return addresses.Concat(new[] { member.ClientAddress, member.SecureClientAddress }.OfType<HostPort>());
     }
 
     /// <summary>

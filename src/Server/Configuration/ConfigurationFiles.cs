@@ -6,7 +6,7 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>Stores the member list next to the <c>zoo.cfg</c>, in the files that Apache ZooKeeper uses.</summary>
-internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long sid) : IConfigurationStore
+internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long sid, bool hasTls = false) : IConfigurationStore
 {
     /// <summary>
     /// Opens the store for the member list: next to the <c>zoo.cfg</c>, or in the data directory if there is no file. Returns null if
@@ -23,7 +23,7 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
         DynamicConfigurationFiles files = new(disk, file);
         if (options.Ensemble.DynamicFile is null)
             files.BackUp();
-        return new ConfigurationFiles(files, options.Ensemble.Own!.Id);
+        return new ConfigurationFiles(files, options.Ensemble.Own!.Id, options.Tls.IsOn);
     }
 
     /// <summary>
@@ -76,8 +76,11 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     public void KeepProposed(QuorumConfiguration configuration) => files.SaveNext(configuration);
 
     /// <inheritdoc/>
-    public void KeepCommitted(QuorumConfiguration configuration) =>
-        files.SaveCommitted(configuration, dropsClientPort: configuration.Find(sid) is { ClientAddress: not null });
+    public void KeepCommitted(QuorumConfiguration configuration)
+    {
+        QuorumMember? own = configuration.Find(sid);
+        files.SaveCommitted(configuration, dropsClientPort: own?.ClientAddress is not null, hasTls ? own?.SecureClientAddress?.Port : null);
+    }
 
     /// <inheritdoc/>
     public void ForgetProposed() => files.DeleteNext();

@@ -136,9 +136,10 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
     /// Uses the client address in this server's <c>server.N</c> line, unless <c>clientPort</c> or <c>clientPortAddress</c> conflicts with
     /// it.
     /// </summary>
-    /// <returns>Null on success. Otherwise a description of the conflict, and the options are unchanged.</returns>
+    /// <returns>Null on success. Otherwise a description of the conflict, and the plain-text address is unchanged.</returns>
     private string? TakeClientAddress(QuorumMember own, bool isMember)
     {
+        _rules.TakeSecureAddress(own, options.Tls, isMember);
         if (own.ClientAddress is not { } address)
             return null;
 

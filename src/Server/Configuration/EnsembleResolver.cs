@@ -15,6 +15,16 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
 
     private readonly List<string> _warnings = [];
 
+    /// <summary>Resolves the options unless they come from a <c>zoo.cfg</c>. This can turn TLS on, so call it before loading certificates.</summary>
+    public static void Apply(CoordinationServerOptions options, IDisk disk, Action<string> warn)
+    {
+        if (options.Ensemble.ConfigurationFile is not null)
+            return;
+
+        foreach (string warning in new EnsembleResolver(options, disk).Resolve())
+            warn(warning);
+    }
+
     /// <summary>Selects the member list and finds this server in it. It is safe to call again for a restart.</summary>
     /// <returns>Warnings for the operator.</returns>
     /// <exception cref="ServerConfigurationException">The options are invalid.</exception>
@@ -103,6 +113,9 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
     /// <summary>Adopts the client address in this server's member list entry, because the other members advertise it to clients.</summary>
     private void TakeClientAddress(QuorumMember own, MembershipRules rules, bool isMember)
     {
+        rules.TakeSecureAddress(own, options.Tls, isMember);
+        if (options.Tls.Violation() is { } violation)
+            throw rules.Invalid(violation);
         if (own.ClientAddress is not { } address)
             return;
 

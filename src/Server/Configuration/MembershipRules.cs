@@ -99,5 +99,28 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
     public IPAddress? ResolveClientHost(string host, bool isMember) => ClientSettings.Resolve(host)
         ?? (isMember ? null : throw Invalid($"cannot resolve {host}, this server's client address in the member list"));
 
+    /// <summary>
+    /// Adopts the TLS address in this server's entry. A reconfiguration can set it without knowing this server's settings, so a conflict
+    /// with them is only a warning, as long as the server is left with a listed port.
+    /// </summary>
+    public void TakeSecureAddress(QuorumMember own, ServerTlsOptions tls, bool isMember)
+    {
+        if (own.SecureClientAddress is not { } address)
+            return;
+
+        string listed = $"{source}: the member list gives this server the TLS address {address}";
+        if (own.ClientAddress is not null && tls is { Certificate: null, KeyStore.Location: null })
+        {
+            warn($"{listed}, but the port stays closed, because the server has no certificate. Set ssl.keyStore.location");
+            return;
+        }
+
+        if (tls.Port is { } port && port != address.Port)
+            warn($"{listed}, but secureClientPort is {port}. The member list takes precedence");
+        tls.Port = address.Port;
+        tls.ListenHost = address.IsWildcard ? null : ClientSettings.HostName(address.Host);
+        tls.ListenAddress = address.IsWildcard ? tls.ListenAddress ?? WildcardAddress.Address : ResolveClientHost(address.Host, isMember);
+    }
+
     public ServerConfigurationException Invalid(string what) => new($"{source}: {what}");
 }

@@ -99,8 +99,11 @@ internal static class SectionReader
             case "clientaddress":
                 member.ClientAddress = value;
                 break;
+            case "secureclientaddress":
+                member.SecureClientAddress = value;
+                break;
             default:
-                throw new FormatException("the valid keys of a member are host, quorumPort, electionPort, role and clientAddress");
+                throw new FormatException("the valid keys of a member are host, quorumPort, electionPort, role, clientAddress and secureClientAddress");
         }
     }
 

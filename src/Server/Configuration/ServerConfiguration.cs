@@ -29,7 +29,6 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         reader.ApplyEnvironment(environment);
         foreach (string argument in arguments)
             reader.ApplyDefinition(argument, SettingsReader.CommandLine);
-        reader.Complete();
 
         if (usesImage)
             report.Collect(() => image.Complete(options));
@@ -50,6 +49,8 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
             report.Collect(() => new EnsembleReader(file, options, report).Read(members, image));
         }
 
+        // The member list can turn TLS on, which decides whether some settings are refused.
+        reader.Complete();
         options.CheckConsistency(report);
         report.ThrowIfRefused();
         return new ServerConfiguration(options, warnings);

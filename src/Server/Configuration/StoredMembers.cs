@@ -40,7 +40,8 @@ internal sealed record StoredMembers(QuorumConfiguration Committed, QuorumConfig
         stored is null or { IsHierarchical: true }
             ? stored
             : new QuorumConfiguration(
-                stored.Members.Select(member =>
-                    listed.Find(member.Id) is { } line ? new QuorumMember(member.Id, member.Role, line.Addresses, line.ClientAddress) : member),
+                stored.Members.Select(member => listed.Find(member.Id) is { } line
+                    ? new QuorumMember(member.Id, member.Role, line.Addresses, line.ClientAddress) { SecureClientAddress = line.SecureClientAddress }
+                    : member),
                 stored.Version);
 }

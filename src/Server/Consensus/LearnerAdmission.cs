@@ -45,7 +45,7 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
         {
             IsObserver = packet.Type == QuorumPacketType.ObserverInfo,
             IsOwn = info.IsOwn,
-            IsExtended = Math.Min(info.ProtocolVersion ?? 0, context.Options.ProtocolVersion) >= LearnerInfo.ExtendedVersion,
+            SharedVersion = Math.Min(info.ProtocolVersion ?? 0, context.Options.ProtocolVersion),
             AcceptedEpoch = packet.Zxid.Epoch,
             ConfigurationVersion = info.ConfigurationVersion,
         };

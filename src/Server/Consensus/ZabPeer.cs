@@ -369,6 +369,8 @@ internal sealed class ZabPeer : IPeer
     /// </summary>
     public bool HasQuorumOf(QuorumConfiguration configuration) => _role is LeadingRole leading && leading.HasQuorumOf(configuration);
 
+    public bool CanAllRead(QuorumConfiguration configuration) => _role is LeadingRole leading && leading.CanAllRead(configuration);
+
     /// <summary>
     /// Leader: queues a <c>sync</c> from a learner, or from a local client if the link is null. Requests are answered in order, once a
     /// quorum has replied to a later ping and all earlier proposals are committed.

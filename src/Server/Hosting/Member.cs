@@ -41,6 +41,7 @@ internal sealed class Member : IAsyncDisposable
     private readonly PeerSecurity _security;
     private readonly Elections _elections;
     private readonly IConfigurationStore? _configurations;
+    private readonly ClientPortChanges _clientPorts;
     private QuorumConfiguration? _proposed;
     private MemberPorts? _ports;
     private ReplicaLoop? _loop;
@@ -58,6 +59,7 @@ internal sealed class Member : IAsyncDisposable
         // A request forwarded to the leader includes its client's auth identities, which can be larger than the transaction size limit.
         _maxData = Math.Max(options.MaxTransactionSize, Identities.MaxBytes);
         _log = log;
+        _clientPorts = new ClientPortChanges(options, log.Configuration);
         Members = members;
         Store = store;
         Settings = SettingsOf(options, reserve);
@@ -98,12 +100,6 @@ internal sealed class Member : IAsyncDisposable
     public static Member? Open(
         CoordinationServerOptions options, IDisk disk, StorageOptions storage, ServerLog log, ServerEnvironment environment)
     {
-        if (options.Ensemble.ConfigurationFile is null)
-        {
-            foreach (string warning in new EnsembleResolver(options, disk).Resolve())
-                log.Configuration(warning);
-        }
-
         if (options.Ensemble is not { Members: { } members, Own: { } own })
             return null;
 
@@ -174,6 +170,7 @@ internal sealed class Member : IAsyncDisposable
             _elections.SetConfiguration(committed, proposed);
             Check.SetMembers(committed);
             _ports?.Follow(proposed ?? committed);
+            _clientPorts.Check(committed);
         },
         MaxData = _maxData,
     };
@@ -284,7 +281,7 @@ internal sealed class Member : IAsyncDisposable
     private ZabOptions SettingsOf(CoordinationServerOptions options, DiskReserve reserve) => new()
     {
         Sid = _options.Own!.Id,
-        ProtocolVersion = LearnerInfo.ExtendedVersion,
+        ProtocolVersion = LearnerInfo.SecureAddressVersion,
         Tick = (int)_tick.TotalMilliseconds,
         InitLimit = _options.InitLimit,
         SyncLimit = _options.SyncLimit,

@@ -42,8 +42,9 @@ internal sealed class ServerHost : IAsyncDisposable
         _log = new ServerLog(problems, clock);
         _log.Prepare();
         StorageOptions storage = ComponentOptions.Storage(options) with { History = ComponentOptions.History(options, clock, _log) };
-        TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, environment.Time) : null;
         ExpectedData.Require(disk, storage, options);
+        EnsembleResolver.Apply(options, disk, _log.Configuration);
+        TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, environment.Time) : null;
         _member = Member.Open(options, disk, storage, _log, environment with { StatusChanged = problems.OnStatusChanged + environment.StatusChanged });
         _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options);
 

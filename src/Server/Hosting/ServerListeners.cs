@@ -72,6 +72,9 @@ internal sealed class ServerListeners : IAsyncDisposable
         IPAddress address = _options is { ListenHost: { } host, Ensemble.Members: not null }
             ? ClientSettings.Preferred(await _addresses.WaitAsync(host, cancellationToken))!
             : _options.ListenAddress;
+        IPAddress secureAddress = _options is { Tls.ListenHost: { } secureHost, Ensemble.Members: not null }
+            ? ClientSettings.Preferred(await _addresses.WaitAsync(secureHost, cancellationToken))!
+            : _options.Tls.ListenAddress ?? address;
         _certificates?.BeginWatching();
         _reserve.TryHold();
         IPEndPoint? client = null;
@@ -79,7 +82,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         if (_options.ListensOnClientPort)
             client = Listen(ClientAcceptor, _client, new IPEndPoint(address, _options.Port), "client port");
         if (_secure is not null)
-            secure = Listen(_secure, _secure, new IPEndPoint(_options.Tls.ListenAddress ?? address, _options.Tls.Port ?? 0), "TLS port");
+            secure = Listen(_secure, _secure, new IPEndPoint(secureAddress, _options.Tls.Port ?? 0), "TLS port");
         return (client, secure);
     }
 

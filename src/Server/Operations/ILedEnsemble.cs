@@ -12,4 +12,7 @@ internal interface ILedEnsemble
 
     /// <summary>Whether a quorum of a configuration's voters is connected, synchronized and acknowledging proposals.</summary>
     bool HasQuorumOf(QuorumConfiguration configuration);
+
+    /// <summary>Whether all servers are known to be able to parse a configuration.</summary>
+    bool CanAllRead(QuorumConfiguration configuration);
 }

@@ -43,6 +43,8 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
             return new ErrorTransaction(ErrorCode.NoNode);
         if (!pending.Allows(ConfigPath, znode, Permissions.Write, caller))
             return new ErrorTransaction(ErrorCode.NoAuth);
+        if (!ensemble.CanAllRead(next))
+            return new ErrorTransaction(ErrorCode.BadArguments);
 
         byte[] text = Encoding.UTF8.GetBytes(next.ToString());
         if (pending.Budget.TakeChange(ConfigPath, text) is not ErrorCode.Ok and var tooLong)

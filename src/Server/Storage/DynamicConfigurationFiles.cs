@@ -16,6 +16,8 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
 
     public const string UnfinishedSuffix = ".tmp";
 
+    private const string SecurePortKey = "secureClientPort";
+
     private readonly string _static = Path.GetFullPath(configurationFile);
 
     public string NextPath => _static + ".dynamic.next";
@@ -88,12 +90,16 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// <param name="dropsClientPort">
     /// Whether to remove clientPort from the static file, because the server.N line has a client address.
     /// </param>
-    public void SaveCommitted(QuorumConfiguration configuration, bool dropsClientPort)
+    /// <param name="securePort">
+    /// The TLS port in the server.N line, to store as secureClientPort. Apache removes that key instead. A server without it would open the
+    /// default plain-text port if a later list omitted the TLS port.
+    /// </param>
+    public void SaveCommitted(QuorumConfiguration configuration, bool dropsClientPort, int? securePort = null)
     {
         string path = PathOf(configuration.Version);
         Replace(path, configuration.ToFileText(withVersion: false));
         string text = SmallFile.TryRead(disk, _static) ?? throw new DataDirectoryException($"'{_static}' no longer exists.");
-        Replace(_static, Rewrite(text, path, dropsClientPort));
+        Replace(_static, Rewrite(text, path, dropsClientPort, securePort));
         if (ReadNext() is { } next && next.Version <= configuration.Version)
             DeleteNext();
     }
@@ -110,7 +116,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// Unlike Apache, this preserves comments and the order of the other lines.
     /// </summary>
     /// <param name="dropsClientPort">Whether to remove the client port and address too.</param>
-    public static string Rewrite(string text, string dynamicPath, bool dropsClientPort)
+    public static string Rewrite(string text, string dynamicPath, bool dropsClientPort, int? securePort = null)
     {
         string[] lines = text.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');
         List<PropertyEntry> entries = EditedText.ParseProperties(text.ReplaceLineEndings("\n"));
@@ -121,22 +127,26 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
         {
             // Keep or drop a continuation line together with its property. Keep comments and blank lines, unless they are inside a value.
             if (entry < entries.Count && entries[entry].Line == i + 1)
-                isDropped = IsDropped(entries[entry++].Key, dropsClientPort);
+                isDropped = IsDropped(entries[entry++].Key, dropsClientPort, dropsSecurePort: securePort is not null);
             else if (i == 0 || !lines[i - 1].EndsWith('\\'))
                 isDropped = false;
             if (!isDropped)
                 kept.Append(lines[i]).Append('\n');
         }
 
+        if (securePort is not null)
+            kept.Append(CultureInfo.InvariantCulture, $"{SecurePortKey}={securePort}\n");
+
         // Use forward slashes, because a backslash starts an escape in a properties file.
         string value = dynamicPath.Replace('\\', '/');
         return kept.Append(Key).Append('=').Append(value).Append('\n').ToString();
     }
 
-    private static bool IsDropped(string key, bool dropsClientPort) =>
+    private static bool IsDropped(string key, bool dropsClientPort, bool dropsSecurePort) =>
         key.StartsWith("server.", StringComparison.Ordinal) || key.StartsWith("group", StringComparison.Ordinal)
         || key.StartsWith("weight", StringComparison.Ordinal) || key.StartsWith(Key, StringComparison.Ordinal)
         || key.StartsWith("peerType", StringComparison.Ordinal)
+        || (dropsSecurePort && key == SecurePortKey)
         || (dropsClientPort && key.StartsWith("clientPort", StringComparison.Ordinal));
 
     private static QuorumConfiguration Parse(string path, Func<QuorumConfiguration> parse)

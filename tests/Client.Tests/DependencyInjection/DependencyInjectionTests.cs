@@ -73,22 +73,6 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task FollowEnsemble_with_TLS_configured_in_code_is_rejected_at_startup()
-    {
-        HostApplicationBuilder builder = Host.CreateApplicationBuilder();
-        builder.Services.AddCoordination(static options =>
-        {
-            options.ConnectionString = "127.0.0.1";
-            options.FollowEnsemble = true;
-        }).ConfigureTls(static _ => { });
-        using IHost host = builder.Build();
-
-        var error = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancellation));
-
-        Assert.Contains(nameof(CoordinationOptions.FollowEnsemble), Assert.Single(error.Failures), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_keyed_client_connects_once_the_ICoordinationEndpoint_registered_with_the_same_key_is_ready()
     {
         var endpoint = new Endpoint(server.ConnectionString);

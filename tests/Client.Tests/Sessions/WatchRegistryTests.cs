@@ -160,6 +160,7 @@ public sealed class WatchRegistryTests
         list.Replace(EnsembleServers.Of(full)!, new Random(1));
 
         Assert.Null(EnsembleServers.Of(partial));
+        Assert.Null(EnsembleServers.Of(full, tls: true));
         Assert.Equal(["10.0.0.1:2181", "front:2182"], list.Servers.Select(static server => server.ToString()).Order(StringComparer.Ordinal));
         Assert.Equal("/app", list.Chroot);
     }

@@ -37,7 +37,26 @@ public sealed class QuorumConfigurationTests
 
     public static TheoryData<int> Refused => [.. Enumerable.Range(0, RefusedTexts.Length)];
 
-    private static string[] RefusedTexts => Recording.Text("refused.txt").Split("\n====\n", StringSplitOptions.RemoveEmptyEntries);
+    // The recording is older than Apache 3.10, which accepts a second client port.
+    private static string[] RefusedTexts =>
+    [
+        .. Recording.Text("refused.txt").Split("\n====\n", StringSplitOptions.RemoveEmptyEntries).Where(static text => text != "server.1=a:1:2;1;2"),
+    ];
+
+    [Theory]
+    [InlineData(";2181;2281", ";0.0.0.0:2181;0.0.0.0:2281")]
+    [InlineData(";;2281", ";;0.0.0.0:2281")]
+    [InlineData(";;[::1]:2281", ";;[0:0:0:0:0:0:0:1]:2281")]
+    [InlineData(";a:2181;b:2181", ";a:2181;b:2181")]
+    [InlineData(";2181;", ";0.0.0.0:2181")]
+    public void A_member_can_join_with_the_client_ports_of_Apache_3_10(string ports, string formatted)
+    {
+        QuorumConfiguration next = QuorumReconfiguration.Apply(QuorumConfiguration.Parse("server.1=c:1:2"), new($"server.2=a:1:2{ports}", null, null, -1), 5);
+
+        Assert.Equal($"a:1:2:participant{formatted}", next.Find(2)!.ToString());
+        Assert.True(QuorumConfiguration.Parse(next.ToString()).HasSameMembers(next));
+        Assert.NotEqual(QuorumMember.Parse(2, "a:1:2"), next.Find(2));
+    }
 
     [Theory]
     [InlineData("server.1=a:1:2\nserver.01=a:3:4", 2, "duplicate entry for server 1")]
@@ -46,7 +65,9 @@ public sealed class QuorumConfigurationTests
     [InlineData("server.1=a:1:2\nserver.2=a:3:4:observer\ngroup.1=1:2", 3, "lists server 2, which is not a participant")]
     [InlineData("server.1=a:1:2\nserver.2=a:3:4\ngroup.1=1:2\nweight.1=9223372036854775807", 3, "total weight is too large")]
     [InlineData("server.1=a:1:2\nversion=-1", 2, "hexadecimal")]
-    [InlineData("server.1=a:1:2;1;2", 1, "only one client address")]
+    [InlineData("server.1=a:1:2;3;4;5", 1, "more than two client addresses")]
+    [InlineData("server.1=a:1:2;3;a:3", 1, "same port for plain-text and TLS")]
+    [InlineData("server.1=a:1:2;;x", 1, "not of the form")]
     [InlineData("server.1=[::1:1:2", 1, "not of the form")]
     [InlineData("server.1=[1.2.3.4]:1:2", 1, "not of the form")]
     [InlineData("server.1=a:1:65536", 1, "has an invalid port")]

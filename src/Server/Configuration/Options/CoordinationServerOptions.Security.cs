@@ -22,6 +22,9 @@ public sealed partial class CoordinationServerOptions
     /// <summary>Whether to open <see cref="Port"/>. <see cref="PlainPort"/> is ignored if the TLS settings need that port.</summary>
     internal bool ListensOnClientPort => PlainPort || Tls.OnClientPort || Tls.Port is null;
 
+    /// <summary>Whether TLS for clients is on, or may be turned on when this server finds its entry in the member list.</summary>
+    internal bool ExpectsTls => Tls.IsOn || Ensemble.Servers.Values.Any(static member => member?.SecureClientAddress is not null);
+
     /// <summary>The TLS settings for connections between members.</summary>
     /// <value>Default: TLS is off.</value>
     public QuorumTlsOptions QuorumTls { get; } = new();

@@ -36,7 +36,7 @@ public sealed partial class CoordinationServerOptions
         report.Require(LogPreallocation % 1024 == 0, "preAllocSize must be a whole number of KiB");
         PathValue.CheckVariables(this, report);
         report.Refuse(Tls.Violation());
-        report.Refuse(Security.Violation(Tls.IsOn));
+        report.Refuse(Security.Violation(ExpectsTls));
         foreach (SettingGroup group in ServerSettings.Groups)
             report.Collect(() => group.Check?.Invoke(this, report));
     }

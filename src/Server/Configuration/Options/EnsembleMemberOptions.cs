@@ -30,8 +30,15 @@ public sealed class EnsembleMemberOptions
     /// <value>A port, a host and port, or null to use the member's own options. Default: null.</value>
     public string? ClientAddress { get; set; }
 
+    /// <summary>
+    /// The address at which the member serves clients with TLS: <c>host:port</c> or <c>port</c>. It overrides the member's
+    /// <see cref="ServerTlsOptions.Port"/>. All members must run Coordination 0.3.0 or Apache ZooKeeper 3.10, or later.
+    /// </summary>
+    /// <value>A port, a host and port, or null to use the member's own options. Default: null.</value>
+    public string? SecureClientAddress { get; set; }
+
     /// <summary>Parses the value of a <c>server.N</c> line.</summary>
-    /// <param name="text"><c>host:quorumPort:electionPort[:role][;[clientHost:]clientPort]</c>.</param>
+    /// <param name="text"><c>host:quorumPort:electionPort[:role][;[[clientHost:]clientPort][;[tlsHost:]tlsPort]]</c>.</param>
     /// <returns>The parsed member.</returns>
     /// <exception cref="FormatException">The text is not in this format.</exception>
     public static EnsembleMemberOptions Parse(string text)
@@ -49,6 +56,7 @@ public sealed class EnsembleMemberOptions
             ElectionPort = address.ElectionPort,
             Role = member.Role,
             ClientAddress = member.ClientAddress?.ToString(),
+            SecureClientAddress = member.SecureClientAddress?.ToString(),
         };
     }
 
@@ -56,5 +64,6 @@ public sealed class EnsembleMemberOptions
     /// <returns>The formatted member.</returns>
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{new QuorumAddress(Host, QuorumPort, ElectionPort)}:{Role.ToString().ToLowerInvariant()}{(ClientAddress is null ? "" : ";")}{ClientAddress}");
+        $"{new QuorumAddress(Host, QuorumPort, ElectionPort)}:{Role.ToString().ToLowerInvariant()};{ClientAddress};{SecureClientAddress}")
+        .TrimEnd(';');
 }

@@ -132,7 +132,7 @@ public sealed class EnsembleOptions
     /// <value>A number of attempts, or 0 for no limit. Default: 3.</value>
     public int ElectionBindAttempts { get; set; } = 3;
 
-    /// <summary>Whether election connections use TCP keep-alive (<c>tcpKeepAlive</c>).</summary>
+    /// <summary>Whether quorum connections use TCP keep-alive (<c>tcpKeepAlive</c>). Election connections always do.</summary>
     /// <value>Default: false.</value>
     public bool ElectionKeepAlive { get; set; }
 

@@ -127,6 +127,9 @@ public sealed class ServerTlsOptions
     /// <summary>Whether clients can connect with TLS, on <see cref="Port"/> or on the client port.</summary>
     public bool IsOn => Port is not null || OnClientPort;
 
+    /// <summary>The host name of the TLS port in this server's member list entry. A member waits until it resolves.</summary>
+    internal string? ListenHost { get; set; }
+
     /// <summary>Apache's <c>ssl.hostnameVerification</c>. If false, <see cref="VerifyClientAddress"/> has no effect.</summary>
     internal bool VerifyNames { get; set; } = true;
 

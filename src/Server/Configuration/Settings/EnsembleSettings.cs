@@ -68,7 +68,7 @@ internal static class EnsembleSettings
             (o, v) => o.Ensemble.ElectionBindAttempts = (int)v,
             "The number of attempts to bind the election port, one per second. 0 means no limit."),
         Setting.Switch("tcpKeepAlive", o => o.Ensemble.ElectionKeepAlive, (o, v) => o.Ensemble.ElectionKeepAlive = v,
-            "Whether election connections use TCP keep-alive."),
+            "Whether quorum connections use TCP keep-alive. Election connections always do."),
         Setting.Milliseconds("fastleader.minNotificationInterval", (1, int.MaxValue), o => o.Ensemble.MinNotificationInterval,
             (o, v) => o.Ensemble.MinNotificationInterval = v, "The delay before votes are first resent. The delay then doubles each time."),
         Setting.Milliseconds("fastleader.maxNotificationInterval", (1, int.MaxValue), o => o.Ensemble.MaxNotificationInterval,

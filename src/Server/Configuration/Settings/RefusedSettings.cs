@@ -20,7 +20,7 @@ internal static class RefusedSettings
         new("group.N", Members),
         new("weight.N", Members),
         new("authProvider.*", "only Apache ZooKeeper's SASL, X509, digest and IP providers are available, and a Java class cannot be loaded"),
-        new("ssl.context.supplier.class", Supplier) { Condition = new(static (options, _) => options.Tls.IsOn, "TLS is off") },
+        new("ssl.context.supplier.class", Supplier) { Condition = new(static (options, _) => options.ExpectsTls, "TLS is off") },
         new("ssl.quorum.context.supplier.class", Supplier)
         {
             Condition = new(static (options, _) => options.QuorumTls.IsOn || options.Admin.UsesTls, "TLS between members is off"),
@@ -49,5 +49,5 @@ internal static class RefusedSettings
 
     /// <summary>Whether client TLS or quorum TLS is on and its options satisfy the predicate.</summary>
     private static bool Uses(CoordinationServerOptions options, Func<ServerTlsOptions, bool> matches) =>
-        (options.Tls.IsOn && matches(options.Tls)) || (options.QuorumTls.IsOn && matches(options.QuorumTls.Common));
+        (options.ExpectsTls && matches(options.Tls)) || (options.QuorumTls.IsOn && matches(options.QuorumTls.Common));
 }

@@ -63,7 +63,10 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     public bool IsOwn { get; init; }
 
     /// <summary>Whether both sides support the packet types that were added in <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
-    public bool IsExtended { get; init; }
+    public bool IsExtended => SharedVersion >= LearnerInfo.ExtendedVersion;
+
+    /// <summary>The highest protocol version that both sides support.</summary>
+    public int SharedVersion { get; init; }
 
     /// <summary>The accepted epoch that the learner reported on connecting.</summary>
     public int AcceptedEpoch { get; init; }

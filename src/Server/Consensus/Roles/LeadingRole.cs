@@ -304,6 +304,8 @@ internal sealed class LeadingRole : Role
 
     public bool HasQuorumOf(QuorumConfiguration configuration) => _learners.FormQuorumOf(configuration) && _phase.IsEstablished;
 
+    public bool CanAllRead(QuorumConfiguration next) => SecureAddressSupport.Allows(next, Peer.Membership.Committed, _learners, Peer.Context);
+
     public void ConfirmSync(PeerLink? link)
     {
         if (_phase.IsEstablished)

@@ -129,5 +129,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         public bool IsChanging => peer.Membership.Proposed is not null;
 
         public bool HasQuorumOf(QuorumConfiguration configuration) => peer.HasQuorumOf(configuration);
+
+        public bool CanAllRead(QuorumConfiguration configuration) => peer.CanAllRead(configuration);
     }
 }

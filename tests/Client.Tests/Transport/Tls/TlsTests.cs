@@ -71,14 +71,6 @@ public sealed class TlsTests : TlsClientSetup
         Assert.Contains(new ClientInfo("x509", "CN=hook"), identities);
     }
 
-    [Fact]
-    public void FollowEnsemble_with_TLS_configured_in_code_is_rejected() =>
-        Assert.Contains(
-            nameof(CoordinationOptions.FollowEnsemble),
-            Assert.Throws<ArgumentException>(() => new CoordinationClient(
-                new() { ConnectionString = "127.0.0.1", FollowEnsemble = true }, new() { ConfigureTls = static _ => { } })).Message,
-            StringComparison.Ordinal);
-
     private Task<EmbeddedServer> StartAsync(SslProtocols protocols) => EmbeddedServer.StartAsync(new()
     {
         TimeProvider = new FakeTimeProvider(),
