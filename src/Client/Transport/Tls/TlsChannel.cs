@@ -18,7 +18,7 @@ internal sealed class TlsChannel : IDisposable
     private TlsChannel(Socket socket)
     {
         _socket = socket;
-        _tls = new(new NetworkStream(socket, ownsSocket: false));
+        _tls = new(new HandshakeStream(socket));
     }
 
     public bool HasOutput => _tls.HasOutput;
@@ -86,4 +86,23 @@ internal sealed class TlsChannel : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _tls.Dispose();
+
+    /// <summary>
+    /// Waits for input before it reads. On Unix, a read that must wait adds the socket to the runtime's event queue permanently, and every
+    /// later response would wake the runtime's socket thread and the thread pool.
+    /// </summary>
+    private sealed class HandshakeStream(Socket socket) : NetworkStream(socket, ownsSocket: false)
+    {
+        // Disposing a socket waits for a poll on it, and does not interrupt the poll on every platform.
+        private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(100);
+
+        // In a derived class, NetworkStream sends reads into a span here too.
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            bool isReadable = false;
+            while (!isReadable)
+                isReadable = Socket.Poll(PollTime, SelectMode.SelectRead);
+            return base.Read(buffer, offset, count);
+        }
+    }
 }
