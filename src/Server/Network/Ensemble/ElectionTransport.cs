@@ -411,7 +411,13 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         connection.Server = server;
         if (options.Gate.Blocks(server))
             Release(connection);
-        options.Observer?.Connected(server, connection.Stream);
+        lock (_lock)
+        {
+            // A connection that has already been replaced must not be reported after its replacement.
+            if (_connections.ContainsKey(connection.Number))
+                options.Observer?.Connected(server, connection.Stream);
+        }
+
         Run(() => ReadAsync(server, connection));
         Run(() => WriteAsync(server, connection));
     }
