@@ -12,6 +12,11 @@ namespace Coordination.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
 {
+    /// <summary>
+    /// Larger arrays are left to the garbage collector. The pool keeps several arrays of each size, even when a limited heap is full.
+    /// </summary>
+    private static readonly int MaxPooled = (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64, 2 << 20, 1 << 30);
+
     private byte[] _bytes;
     private int _length;
 
@@ -71,12 +76,13 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     public void Shrink(int capacity)
     {
         _length = 0;
+        capacity = Math.Min(capacity, MaxPooled / 2);
         if (_bytes.Length <= capacity * 2)
             return;
 
         byte[] larger = _bytes;
         _bytes = ArrayPool<byte>.Shared.Rent(capacity);
-        ArrayPool<byte>.Shared.Return(larger);
+        Release(larger);
     }
 
     /// <inheritdoc/>
@@ -108,6 +114,12 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         _bytes = [];
         _length = 0;
         if (bytes.Length > 0)
+            Release(bytes);
+    }
+
+    private static void Release(byte[] bytes)
+    {
+        if (bytes.Length <= MaxPooled)
             ArrayPool<byte>.Shared.Return(bytes);
     }
 
@@ -121,7 +133,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + space));
         byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, checked(_length + space)));
         _bytes.AsSpan(0, _length).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_bytes);
+        Release(_bytes);
         _bytes = larger;
     }
 }

@@ -27,7 +27,6 @@ internal sealed class HistoryReceiver(
 {
     private readonly PendingEntries _pending = new();
     private Zxid _snapshotAt;
-    private long _receivedBytes;
 
     // The zxid of a TRUNC that would remove committed entries. The log is not truncated until the leader has resent those entries.
     private Zxid? _deferredTruncation;
@@ -215,7 +214,6 @@ internal sealed class HistoryReceiver(
         if (!_pending.Add(zxid, entry))
             return (SyncFailure.Violation, $"received {zxid} out of order after {previous}");
 
-        _receivedBytes += entry.Length;
         configurations.ForgetChangeBetween(previous.Value, zxid);
         configurations.LookForConfiguration(entry);
         return null;
@@ -238,11 +236,18 @@ internal sealed class HistoryReceiver(
             Truncate(zxid);
         }
 
-        LogCommitted();
+        // Entries that follow a SNAP need no limit, because they are applied to the snapshot.
+        if (IsSnapshot)
+            return null;
 
-        // The entries of a DIFF or TRUNC stay in memory until the leader is established, so their size is limited. Entries that follow a
-        // SNAP need no limit, because they are applied to the snapshot.
-        if (IsSnapshot || _receivedBytes <= options.MaxBacklogBytes)
+        // A member that returns to the same leader has already saved its epoch, so it can commit early, as in TakeLaterCommits.
+        LogCommitted();
+        bool isSameLeader = log.Epochs.Current == log.Epochs.Accepted;
+        if (isSameLeader && zxid.Epoch == log.Epochs.Current && !_isTruncating)
+            History.Commit(zxid);
+
+        // Other entries stay in memory until the leader is established. They include those of interrupted attempts.
+        if (_pending.Bytes + History.BytesAfter(History.Committed) <= options.MaxBacklogBytes)
             return null;
         RequestSnapshot();
         return (SyncFailure.NeedsSnapshot,
