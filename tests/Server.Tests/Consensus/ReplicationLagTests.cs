@@ -98,6 +98,22 @@ public sealed class ReplicationLagTests
     }
 
     [Theory]
+    [InlineData(1, 20)]
+    [InlineData(2, 0)]
+    public void Follower_applies_missed_transactions_on_arrival_only_if_it_returns_to_the_same_leader(int leaderEpoch, int applied)
+    {
+        CoreScript follower = new(sid: 1, accepted: 1, current: 1, options: Limited);
+        follower.RunIteration(static core => core.BecomeAppointed(2, "test", isGraceful: false));
+        ScriptLink leader = follower.ConnectToLeader();
+        leader.Receive($"LeaderInfo {Zxid.Create(leaderEpoch, 0)} 00010000");
+        leader.Receive("Diff 0x0");
+        for (uint i = 1; i <= 20; i++)
+            leader.Receive(CoreScript.Packet("Proposal", Zxid.Create(1, i)), $"Commit {Zxid.Create(1, i)}");
+
+        Assert.Equal((false, applied), (leader.IsClosed, follower.Delivered.Count));
+    }
+
+    [Theory]
     [InlineData("Diff 0x0")]
     [InlineData("Snapshot 0x0")]
     public void Follower_applies_later_commits_while_it_waits_for_UPTODATE(string method)

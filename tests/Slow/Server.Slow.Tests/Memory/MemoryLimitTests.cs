@@ -130,12 +130,11 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         }
     }
 
-    /// <summary>Clients overwrite a full tree at 10 MB/s, and each fsync of the follower takes 100 ms.</summary>
-    [Theory]
-    [InlineData(100_000, 5)]
-    [InlineData(2_000, 30)]
-    public async Task Returning_follower_with_a_slow_disk_catches_up_within_its_heap(int size, int missedMegabytes)
+    /// <summary>Clients overwrite a full tree at 10 MB/s, and each fsync of the follower takes 100 ms. It also pauses twice.</summary>
+    [Fact]
+    public async Task Returning_follower_with_a_slow_disk_catches_up_within_its_heap()
     {
+        int size = 8_000;
         CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192, fsyncs: true);
         int leader = await servers.ServeAsync();
         int follower = (leader + 1) % 3;
@@ -146,13 +145,16 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         await WriteAllAsync(client, Enumerable.Range(0, count).Select(i => new MultiOperation(OpCode.Create, $"/n{i}", value, Acl.Open)));
         await servers.ServeAsync();
         await servers.KillAsync(follower);
-        await ChangeAsync(missedMegabytes);
+        await ChangeAsync(30);
 
         servers.Start(follower);
         await using RunningProcess delay = await servers.Members[follower].DelayFsyncsAsync(TimeSpan.FromMilliseconds(100));
         using PeriodicTimer pace = new(TimeSpan.FromMilliseconds(100));
         for (int i = 0; i < 120 && await pace.WaitForNextTickAsync(Cancellation); i++)
+        {
+            servers[follower].Signal(i % 60 is >= 30 and < 55 ? PosixSignalNumber.Stop : PosixSignalNumber.Continue);
             await ChangeAsync(1);
+        }
 
         await servers.ServeAsync();
         Assert.False(servers.Members[follower].HasLogged(nameof(OutOfMemoryException)));
