@@ -23,7 +23,7 @@ internal static class EnsembleRisks
         : null;
 
     private static IEnumerable<EnsembleRisk> DuplicateIds(EnsembleStatus status) =>
-        from line in status.Servers.SelectMany(static server => MemberReports.Lines(server, "duplicate_id")).DistinctBy(static line => line.Id)
+        from line in MemberReports.DuplicateIds(status)
         let addresses = status.Servers.Where(server => server.Id == line.Id).Select(static server => server.Address).ToArray()
         let names = addresses.Length > 1 ? $": {string.Join(", ", addresses)}" : ""
         select new EnsembleRisk("duplicate-id", $"More than one server has the id {line.Id}{names}.", Sentence(line.Text), IsSevere: true);

@@ -25,7 +25,7 @@ internal sealed record FaultTolerance(int? Failures, string Summary)
         if ((MemberReports.InSync(status) ?? Serving(status, voters)) is not { } running)
             return Unknown("not every voter was identified. List all servers, and add conf to 4lw.commands.whitelist");
 
-        HashSet<long> able = [.. voters.Intersect(running).Except(status.Servers.SelectMany(Faulty))];
+        HashSet<long> able = [.. voters.Intersect(running).Except(Faulty(status))];
         RemoveDisconnected(able, status);
         int failures = Math.Max(0, FailuresToEndQuorum(members, voters, able) - 1);
         string amount = failures switch
@@ -55,15 +55,11 @@ internal sealed record FaultTolerance(int? Failures, string Summary)
                 .Select(static server => server.Id).OfType<long>()];
     }
 
-    /// <summary>The ids that this server's reply rules out, even if the leader still lists them.</summary>
-    private static IEnumerable<long> Faulty(EnsembleServer server)
-    {
-        bool isOut = server.Role is ServerRole.NotServing or ServerRole.ReadOnly;
-        if (server.Id is { } id && (isOut || server.Diagnostics.ContainsKey("loopback_address")))
-            yield return id;
-        foreach ((long duplicate, _, _) in MemberReports.Lines(server, "duplicate_id"))
-            yield return duplicate;
-    }
+    /// <summary>The ids that do not count even if the leader lists them.</summary>
+    private static IEnumerable<long> Faulty(EnsembleStatus status) => status.Servers
+        .Where(static server => server.Role is ServerRole.NotServing or ServerRole.ReadOnly || server.Diagnostics.ContainsKey("loopback_address"))
+        .Select(static server => server.Id).OfType<long>()
+        .Concat(MemberReports.DuplicateIds(status).Select(static duplicate => duplicate.Id));
 
     /// <summary>
     /// Removes the voters with the most failed checks until the rest can all connect to each other. Any of them may win the election, so

@@ -25,6 +25,20 @@ internal static class MemberReports
         }
     }
 
+    /// <summary>The ids that several servers use, each with advice.</summary>
+    public static IEnumerable<(long Id, string Text)> DuplicateIds(EnsembleStatus status)
+    {
+        // One server can be listed under two names, so equal ids prove a duplicate only if the roles differ.
+        IEnumerable<(long Id, string Text)> seen =
+            from server in status.Servers
+            where server.Diagnostics.ContainsKey("id")
+            group server.Role by server.Id.GetValueOrDefault() into roles
+            where roles.Distinct().Skip(1).Any()
+            select (roles.Key, "Give each its own id in its myid file.");
+        return status.Servers.SelectMany(static server => Lines(server, "duplicate_id")).Select(static line => (line.Id, line.Text))
+            .UnionBy(seen, static duplicate => duplicate.Id);
+    }
+
     /// <summary>The ids of the leader and of all servers that are in sync with it, or null if no leader reports them.</summary>
     public static long[]? InSync(EnsembleStatus status) =>
         status.Leader?.Diagnostics.GetValueOrDefault("in_sync")?.Split(',').Select(ParseId).OfType<long>().ToArray();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Coordination.Cli.Tests;
 using Coordination.Testing;
 
@@ -7,7 +8,7 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 /// <summary>Tests on real processes that the log, <c>status</c> and <c>doctor</c> name a fault before it breaks an election.</summary>
 public sealed class NextFailureTests : IAsyncDisposable
 {
-    private const string AdviceToStart = @"\b[Ss]tart (the server|a majority|it)\b";
+    private const string AdviceToStart = @"\b[Ss]tart (the server|those|a majority|it)\b";
 
     private readonly TestTool _tool = new();
 
@@ -108,19 +109,22 @@ public sealed class NextFailureTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task Two_servers_with_one_id_are_named(int id)
+    [InlineData(1, true, "[905]")]
+    [InlineData(2, false, "[905]")]
+    [InlineData(1, false, "another server has the id 1")]
+    public async Task Two_servers_with_one_id_are_named(int id, bool hasEqualPorts, string logged)
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
         await using ProcessEnsemble ensemble = Create(
             new() { Network = network, Configuration = new Dictionary<string, string> { ["quorumListenOnAllIPs"] = "true" } });
         await File.WriteAllTextAsync(Path.Combine(ensemble.Members[2].DataDirectory, "myid"), $"{id}", Cancellation);
+        foreach (MemberProcess member in hasEqualPorts ? ensemble.Members : [])
+            await EditAsync(member, static text => Regex.Replace(text, @":\d+:\d+", ":2888:3888", RegexOptions.None, Hang.Limit));
 
         ensemble.StartAll();
 
         await Eventually.HoldsAsync(
-            () => ensemble.Members.Any(static member => member.Process.Output.Contains("[905]", StringComparison.Ordinal)), ensemble.ToString);
+            () => ensemble.Members.Any(member => member.Process.Output.Contains(logged, StringComparison.Ordinal)), ensemble.ToString);
         Assert.DoesNotMatch(AdviceToStart, await _tool.WaitForFindingAsync("duplicate-id error", "myid"));
         await _tool.WaitForToleranceAsync(0);
     }
