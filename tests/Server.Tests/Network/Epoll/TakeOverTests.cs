@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Server.Network;
@@ -27,28 +26,14 @@ public sealed class TakeOverTests
         ValueTask<bool> handshake = stream.FillToAsync(3, Cancellation);
         await client.SendAsync(new byte[] { 1, 2, 3 }, Cancellation);
         Assert.True(await handshake);
-        string link = new FileInfo($"/proc/self/fd/{socket.Handle}").LinkTarget!;
-        string entry = $" ino:{long.Parse(link["socket:[".Length..^1], CultureInfo.InvariantCulture):x} ";
-        string runtime = Assert.Single(Directory.GetFiles("/proc/self/fdinfo"), file => Lists(file, entry));
+        EpollWatchers watchers = new(socket);
+        string runtime = Assert.Single(watchers.Find());
 
         transport.TakeOver(socket, new SecuredStream(stream), stream.Remote, events.Accepted, events.AcceptFailed, static () => { });
 
         Assert.Equal(("accepted", "readable"), (await events.NextAsync(), await events.NextAsync()));
         Assert.Equal([1, 2, 3], Assert.Single(events.Connections).Received.ToArray());
-        Assert.False(Lists(runtime, entry));
+        Assert.NotEqual(runtime, Assert.Single(watchers.Find()));
         await transport.StopAsync(Cancellation);
-    }
-
-    private static bool Lists(string file, string entry)
-    {
-        try
-        {
-            return File.ReadAllText(file).Contains(entry, StringComparison.Ordinal);
-        }
-        catch (IOException)
-        {
-            // Another test has closed the descriptor.
-            return false;
-        }
     }
 }
