@@ -252,8 +252,11 @@ internal sealed class Member : IAsyncDisposable
 
     private void Introduce(long voter) => _loop!.PostToMember(peer =>
     {
-        if (peer.Election.State is PeerState.Following or PeerState.Leading)
-            peer.Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, voter, peer.Votes.Stamp(ElectionResponse.To(peer.Election, voter))));
+        if (peer.Election.State is not (PeerState.Following or PeerState.Leading))
+            return;
+
+        ElectionNotification role = peer.Votes.Stamp(ElectionResponse.To(peer.Election, voter));
+        peer.Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, voter, role));
     });
 
     private void CutBlocked()

@@ -15,7 +15,8 @@ namespace Coordination.Server.Hosting;
 /// listens on all of those addresses that belong to this machine, or on every interface (<c>quorumListenOnAllIPs</c>).
 /// </summary>
 internal sealed class MemberPorts(
-    EnsembleOptions options, LearnerTransport learners, Elections elections, OwnAddresses addresses, PeerCheck check, ServerLog log) : IAsyncDisposable
+    EnsembleOptions options, LearnerTransport learners, Elections elections, OwnAddresses addresses, PeerCheck check, ServerLog log)
+    : IAsyncDisposable
 {
     private readonly ShutdownScope _scope = new();
     private QuorumAddress _current = options.Own!.Addresses[0];

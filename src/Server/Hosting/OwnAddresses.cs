@@ -85,7 +85,9 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
 
     // Stop waiting on cancellation, because not every platform can cancel a DNS lookup.
     private async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken) =>
-        IPAddress.TryParse(host, out IPAddress? literal) ? [literal] : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
+        IPAddress.TryParse(host, out IPAddress? literal)
+            ? [literal]
+            : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
 
     private static string Describe(IPAddress[] addresses) =>
         string.Join(", ", addresses.Select(static ip => $"{ip}").Order(StringComparer.Ordinal));

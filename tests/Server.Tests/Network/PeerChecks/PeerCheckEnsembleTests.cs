@@ -134,7 +134,8 @@ public sealed class PeerCheckEnsembleTests
         await ensemble.WaitUntilVerifiedAsync();
 
         Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(null, "3", null, -1))).Header.Error);
-        await Eventually.HoldsAsync(async () => !(await ensemble.AskAsync(1, "diag")).Contains("peer.3", StringComparison.Ordinal), ensemble.ToString);
+        await Eventually.HoldsAsync(
+            async () => !(await ensemble.AskAsync(1, "diag")).Contains("peer.3", StringComparison.Ordinal), ensemble.ToString);
     }
 
     [Fact]
