@@ -165,3 +165,11 @@ tests:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationSettingsDiffer", alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'memory_rejected_watches{job="coordination", instance="bad"}', values: '0+1x30' }
+      - { series: 'memory_rejected_watches{job="coordination", instance="good"}', values: '7x30' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationWatchesRejected", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -104,6 +104,12 @@ groups:
         annotations:
           summary: "The tree of {{ $labels.instance }} uses more than 80% of its memory limit."
           runbook: docs/server/alerts.md#coordinationmemorynearlyfull
+      - alert: CoordinationWatchesRejected
+        expr: increase(memory_rejected_watches{job=~"coordination|zookeeper"}[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejects watches because clients have too many."
+          runbook: docs/server/alerts.md#coordinationwatchesrejected
       - alert: CoordinationDescriptorsNearlyExhausted
         expr: open_file_descriptor_count{job=~"coordination|zookeeper"} / max_file_descriptor_count{job=~"coordination|zookeeper"} > 0.8
         for: 5m
