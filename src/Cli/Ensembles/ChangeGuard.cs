@@ -16,9 +16,12 @@ internal static class ChangeGuard
         Invocation call, QuorumConfiguration current, QuorumConfiguration wanted, CancellationToken cancellationToken)
     {
         EnsembleStatus status = await GetStatusAsync(call, Voters(wanted).Except(Voters(current)).FirstOrDefault(), cancellationToken);
+
+        // Without reconfiguration, the list has no version, and the members' files may differ.
+        if (current.Version != 0)
+            RequireAddressesInUse(current.Members.Intersect(wanted.Members), status);
         if (await CheckAsync(current, wanted, status, cancellationToken) is { } warning)
             call.Output.Warning(warning);
-        await RequireListedAddressesAsync([.. Voters(current).Intersect(Voters(wanted))], status, cancellationToken);
     }
 
     /// <summary>Throws if the change is unsafe, and returns a warning if the tool cannot tell which voters are running.</summary>
@@ -67,23 +70,23 @@ internal static class ChangeGuard
             : null;
     }
 
-    /// <summary>
-    /// Throws if a running voter listens somewhere else than the list says, because the change would overwrite its file with that list. A
-    /// failed probe counts only if this machine can reach another voter's election port.
-    /// </summary>
-    private static async Task RequireListedAddressesAsync(QuorumMember[] kept, EnsembleStatus status, CancellationToken cancellationToken)
+    /// <summary>Throws if a server uses another address for a member than the list shows, because the change would overwrite it.</summary>
+    private static void RequireAddressesInUse(IEnumerable<QuorumMember> kept, EnsembleStatus status)
     {
-        bool[] answers = await Task.WhenAll(kept.Select(voter => AcceptsAsync(voter, cancellationToken)));
-        if (!answers.Contains(true))
-            return;
-
-        foreach (QuorumMember voter in kept.Where((_, i) => !answers[i]))
+        foreach (QuorumMember member in kept)
         {
-            if (await IsRunningAsync(voter, status, cancellationToken))
+            foreach (EnsembleServer server in status.Servers.Where(SplitCheck.IsServingMember))
             {
-                throw RejectionError(
-                    $"Member {voter.Id} is running, but does not answer at its listed address, {voter.Addresses[0].Election}. The change "
-                    + "would write that address to all members. If you edited their files, restart all members first.");
+                // A server reports every member's election address and, since 0.3.0, its own quorum port.
+                (string key, string listed) = server.Id == member.Id && server.Diagnostics.ContainsKey("own_address")
+                    ? ("own_address", $"{member.Addresses[0]}")
+                    : ($"member.{member.Id}", $"{member.Addresses[0].Election}");
+                if (server.Diagnostics.GetValueOrDefault(key) is { } used && used != listed)
+                {
+                    throw RejectionError(
+                        $"Server {server.Address} has member {member.Id} at {used}, and the change would overwrite that with {listed}. "
+                        + "First give all members the same addresses in their files, and restart them with Coordination 0.3.0 or later.");
+                }
             }
         }
     }

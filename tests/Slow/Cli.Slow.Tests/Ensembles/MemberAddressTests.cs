@@ -34,19 +34,19 @@ public sealed class MemberAddressTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_change_is_refused_while_a_running_voter_is_not_at_its_listed_address()
+    public async Task A_change_is_refused_while_only_some_members_use_an_edited_address()
     {
         QuorumConfiguration before = await StoredListAsync();
+        await _production.Members[3].StopAsync(Hang.Limit);
         QuorumMember third = before.Find(3)!;
         QuorumMember moved = new(3, third.Role, [third.Addresses[0] with { ElectionPort = LoopbackPort.Free() }], null);
         QuorumConfiguration edited = new([.. before.Members.SkipLast(1), moved], before.Version);
         await File.WriteAllTextAsync(ListFile(3, before), edited.ToFileText(withVersion: false), Cancellation);
-        await _production.RestartMemberAsync(3);
+        await _production.Start("serve", "ensemble/member-3/zoo.cfg").WaitForTextAsync("serving clients", Hang.Limit, Cancellation);
 
-        ProcessResult result = await _production.RunAsync(
-            ["members", "add", $"4={NewAddress()}", "--observer", .. Through(_production.ConnectionString.Split(',')[..2])]);
+        ProcessResult result = await _production.RunAsync("members", "add", $"4={NewAddress()}", "--observer");
 
-        Assert.Contains($"Member 3 is running, but does not answer at its listed address, {third.Addresses[0].Election}", result.Error, StringComparison.Ordinal);
+        Assert.Contains("has member 3 at", result.Error, StringComparison.Ordinal);
         Assert.Equal(before.Version, (await StoredListAsync()).Version);
     }
 
@@ -69,14 +69,14 @@ public sealed class MemberAddressTests : IAsyncLifetime
         }
 
         await StoredListAsync();
-        await _production.Members[3].WaitForLineAsync(static line => line.Contains("Restart this server", StringComparison.Ordinal), Hang.Limit, Cancellation);
+        await _production.Members[3].WaitForTextAsync("Restart this server", Hang.Limit, Cancellation);
         Assert.DoesNotContain("Restart this server", _production.Members[1].Output, StringComparison.Ordinal);
         await _production.Members[3].StopAsync(Hang.Limit);
-        _production.Start("serve", "ensemble/member-3/zoo.cfg");
+        await _production.Start("serve", "ensemble/member-3/zoo.cfg").WaitForTextAsync("serving clients", Hang.Limit, Cancellation);
 
         // The only address in the connection string is now closed.
         await client.SyncAsync("/", Cancellation);
-        await _production.SucceedAsync(["ls", "/", .. Through(wanted[2])]);
+        await _production.SucceedAsync("ls", "/", "--server", wanted[2], "--tls-ca", PathOf("ca.pem"), "--tls-cert", PathOf("admin.pem"));
     }
 
     [Fact]
@@ -101,9 +101,6 @@ public sealed class MemberAddressTests : IAsyncLifetime
     private static string NewAddress() => $"127.0.0.1:{string.Join(':', LoopbackPort.Free(2))}";
 
     private static QuorumMember Moved(QuorumMember member) => QuorumMember.Parse(member.Id, $"{NewAddress()}:{member.Role}");
-
-    private string[] Through(params string[] servers) =>
-        ["--server", string.Join(',', servers), "--tls-ca", PathOf("ca.pem"), "--tls-cert", PathOf("admin.pem")];
 
     private string PathOf(string name) => _production.Directory.Combine($"ensemble/{name}");
 
