@@ -29,6 +29,7 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         reader.ApplyEnvironment(environment);
         foreach (string argument in arguments)
             reader.ApplyDefinition(argument, SettingsReader.CommandLine);
+        reader.ReportRefused();
 
         if (usesImage)
             report.Collect(() => image.Complete(options));

@@ -101,14 +101,21 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
     /// </summary>
     public void Complete()
     {
-        foreach ((UnsupportedSetting setting, string value, string where, string? key) in _refused)
-        {
-            if (setting.Condition is { } condition && !condition.Holds(options, value))
-                WarnOfNoEffect(where, key, condition.Otherwise);
-            else
-                report.Add($"{where}: {key ?? "this setting"} cannot be used: {setting.Reason}");
-        }
+        ReportRefused();
+        foreach ((UnsupportedSetting setting, _, string where, string? key) in _refused)
+            WarnOfNoEffect(where, key, setting.Condition!.Otherwise);
     }
+
+    /// <summary>Reports the settings that the options so far rule out. <see cref="Complete"/> checks the others again.</summary>
+    public void ReportRefused() => _refused.RemoveAll(entry =>
+    {
+        (UnsupportedSetting setting, string value, string where, string? key) = entry;
+        if (setting.Condition is { } condition && !condition.Holds(options, value))
+            return false;
+
+        report.Add($"{where}: {key ?? "this setting"} cannot be used: {setting.Reason}");
+        return true;
+    });
 
     /// <summary>Splits a variable at white space, as a shell does. A value from a YAML manifest can contain line breaks.</summary>
     public static string[] SplitWords(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
