@@ -14,6 +14,7 @@ public sealed class SampleTests
 
     /// <summary>A seed reproduces its original run only as long as the simulator draws random numbers in the same order.</summary>
     [Theory]
+    [InlineData(172ul)] // A damaged record in the leader's log hid the last entry of an epoch from a follower.
     [InlineData(9303ul)] // After the network faults ended, a packet was still delayed beyond syncLimit.
     [InlineData(15143ul)] // Only voters of a proposed configuration could lead, and an old voter did not know them.
     [InlineData(17020ul)] // A former member with a manually written member list completed a reconfiguration without the current members.

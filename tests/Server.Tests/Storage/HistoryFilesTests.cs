@@ -263,6 +263,21 @@ public sealed class HistoryFilesTests
         Assert.Equal(Zxid.Create(1, 21), engine.LocateHistory(Zxid.Create(1, 21), Zxid.Create(1, 30)));
     }
 
+    [Fact]
+    public void A_new_epoch_does_not_hide_the_entries_after_a_damaged_record()
+    {
+        SimulatedDisk disk = Logged([.. Epoch(1, 20), .. Epoch(2, 10)], rollEvery: 10);
+        using StorageEngine engine = StorageEngine.Open(disk, Options);
+        string path = Path.Combine(Options.LogFiles, DataFileName.Log(Zxid.Create(1, 11)));
+        byte[] bytes = disk.Get(path);
+        bytes[200] ^= 1;
+        disk.Put(path, bytes);
+        Assert.Null(engine.LocateHistory(Zxid.Create(1, 5), Zxid.Create(2, 10)));
+        Assert.Null(engine.LocateHistory(Zxid.Create(1, 20), Zxid.Create(2, 10)));
+        using HistoryReader reader = engine.OpenHistory(Zxid.Create(1, 5), Zxid.Create(2, 10));
+        Assert.Throws<HistoryPurgedException>(() => reader.Read(new LogBatch(), 1 << 20));
+    }
+
     private static Zxid[] Epoch(int epoch, int count) => [.. Enumerable.Range(1, count).Select(counter => Zxid.Create(epoch, (uint)counter))];
 
     private static LogBatch Batch(IEnumerable<Zxid> zxids)

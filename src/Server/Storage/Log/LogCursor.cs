@@ -4,7 +4,8 @@ namespace Coordination.Server.Storage;
 
 /// <summary>
 /// Iterates over the entries of several log files, the last of which may be growing. It reads only durable transactions. At a damaged or
-/// torn record it silently moves to the next file, so the caller must check the zxids for gaps.
+/// torn record it silently moves to the next file, so the caller must check the zxids for gaps. Zxids cannot reveal a gap before a
+/// new epoch, so the cursor ends if one follows such a record.
 /// </summary>
 /// <param name="from">The zxid to seek to. The cursor starts at or before it, so the caller may have to skip earlier entries.</param>
 /// <param name="upTo">The last transaction to return. It must be durable, or absent from the files.</param>
@@ -13,6 +14,7 @@ internal sealed class LogCursor(
 {
     private LogSegmentReader? _reader;
     private int _next;
+    private bool _isAfterDamage;
 
     public Zxid Zxid { get; private set; }
 
@@ -34,19 +36,23 @@ internal sealed class LogCursor(
                 continue;
             }
 
-            if (_reader.Read() == LogReadStatus.Record)
+            LogReadStatus status = _reader.Read();
+            if (status == LogReadStatus.Record)
             {
                 if (_reader.Zxid > upTo)
+                    return false;
+                if (_isAfterDamage && _reader.Zxid.Epoch > Zxid.Epoch)
                     return false;
 
                 // Skip a transaction that an Apache server logged twice. See LogReader.
                 if (_reader.Zxid <= Zxid)
                     continue;
-                Zxid = _reader.Zxid;
+                (Zxid, _isAfterDamage) = (_reader.Zxid, false);
                 index.Add(files[_next - 1].First, Zxid, _reader.Offset, _reader.NextOffset);
                 return true;
             }
 
+            _isAfterDamage |= status is not (LogReadStatus.EndOfFile or LogReadStatus.Padding);
             CloseFile();
         }
 
