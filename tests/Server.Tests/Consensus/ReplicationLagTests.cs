@@ -113,6 +113,18 @@ public sealed class ReplicationLagTests
         Assert.Equal((false, applied), (leader.IsClosed, follower.Delivered.Count));
     }
 
+    [Fact]
+    public void Returning_follower_does_not_apply_the_empty_entry_of_a_leader_that_may_have_no_quorum()
+    {
+        CoreScript follower = new(sid: 1, accepted: 1, current: 1, options: Limited);
+        follower.RunIteration(static core => core.BecomeAppointed(2, "test", isGraceful: false));
+        ScriptLink leader = follower.ConnectToLeader();
+        leader.Receive($"LeaderInfo {Zxid.Create(1, 0)} 00010000");
+        leader.Receive("Diff 0x0");
+        leader.Receive(CoreScript.Packet("Proposal", Zxid.Create(1, 1)), $"Commit {Zxid.Create(1, 1)}");
+        Assert.Equal((false, 0), (leader.IsClosed, follower.Delivered.Count));
+    }
+
     [Theory]
     [InlineData("Diff 0x0")]
     [InlineData("Snapshot 0x0")]

@@ -241,9 +241,11 @@ internal sealed class HistoryReceiver(
             return null;
 
         // A member that returns to the same leader has already saved its epoch, so it can commit early, as in TakeLaterCommits.
+        // The epoch's first entry proves no quorum: it can be the empty entry that a leader sends before it is established.
         LogCommitted();
         bool isSameLeader = log.Epochs.Current == log.Epochs.Accepted;
-        if (isSameLeader && zxid.Epoch == log.Epochs.Current && !_isTruncating)
+        bool provesQuorum = zxid.Epoch == log.Epochs.Current && zxid.Counter > 1;
+        if (isSameLeader && provesQuorum && !_isTruncating)
             History.Commit(zxid);
 
         // Other entries stay in memory until the leader is established. They include those of interrupted attempts.
