@@ -361,6 +361,10 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
     private void CountEstablished(long sender, in CastVote vote, long now)
     {
+        // A new connection repeats the sender's last notification, which can date from before this server transferred leadership.
+        if (vote.Vote.Leader == options.MyId && vote.Vote.PeerEpoch < _candidacy!.CurrentEpoch)
+            return;
+
         if (vote.Vote.Round == Round)
         {
             // Store the vote as version 0, so that CastVote.Supports compares only the leader id. The leader's epoch may be changing.

@@ -100,6 +100,19 @@ public sealed class EstablishedTests
     }
 
     [Fact]
+    public void Restarted_server_does_not_lead_on_notifications_from_before_it_transferred_leadership()
+    {
+        LeaderElection election = StartedElection(3, epoch: 2);
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(3, epoch: 1)), 0);
+        election.Receive(2, NotificationOf(PeerState.Following, Vote(3, epoch: 1)), 0);
+        Assert.Null(election.Outcome);
+
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(2, epoch: 2)), 0);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 2)), 0);
+        Assert.Equal(new ElectionOutcome(PeerState.Following, Vote(2, epoch: 2)), election.Outcome);
+    }
+
+    [Fact]
     public void Observers_and_unknown_servers_cannot_confirm_a_leader()
     {
         LeaderElection election = StartedElection(1, Majority(3, observers: 2));
