@@ -10,6 +10,10 @@ namespace Coordination.Server.Network;
 internal sealed class TlsCertificates : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReminderInterval = TimeSpan.FromHours(1);
+
+    /// <summary>How long before its expiry a certificate yields to one that peers might accept. Their clocks can be ahead.</summary>
+    private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(5);
 
     private readonly ServerTlsOptions _options;
     private readonly ServerLog _log;
@@ -22,6 +26,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
 
     /// <summary>A renewed certificate that is held back. It has the same trust store as <see cref="Current"/>.</summary>
     private CertificateCheck? _waiting;
+    private DateTimeOffset _remindAt;
 
     /// <summary>Loads the certificates.</summary>
     /// <param name="log">Receives the result of each reload.</param>
@@ -64,7 +69,12 @@ internal sealed class TlsCertificates : IAsyncDisposable
 
         using PeriodicTimer timer = new(PollInterval, _time);
         while (await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false))
+        {
+            bool wasTrusted = _current.TrustFault is null;
             ReloadIfChanged();
+            if (_options.ValidatesServers && wasTrusted && _current.TrustFault is { } fault)
+                _log.OwnCertificateDistrusted(fault);
+        }
     }
 
     /// <inheritdoc/>
@@ -80,8 +90,8 @@ internal sealed class TlsCertificates : IAsyncDisposable
         byte[] found = TryFingerprint(out string? error);
         if (found.AsSpan().SequenceEqual(_seen))
         {
-            if (_waiting is { } waiting && ObjectionTo(waiting, _current) is null)
-                Use(waiting);
+            if (_waiting is { } waiting)
+                Choose(waiting, _current);
             return;
         }
 
@@ -108,20 +118,24 @@ internal sealed class TlsCertificates : IAsyncDisposable
     private void Reload()
     {
         CertificateCheck loaded = new(TlsMaterial.Load(_options), _options);
-        CertificateCheck kept = new(loaded.Material.WithCertificateOf(Current), _options);
-        bool wasTrusted = _current.TrustFault is null;
-        if (ObjectionTo(loaded, kept) is { } objection)
+        _remindAt = DateTimeOffset.MinValue;
+        Choose(loaded, new CertificateCheck(loaded.Material.WithCertificateOf(Current), _options));
+    }
+
+    private void Choose(CertificateCheck renewed, CertificateCheck previous)
+    {
+        if (ObjectionTo(renewed, previous) is not { } objection)
         {
-            (_current, _waiting) = (kept, loaded);
-            _log.CertificatesNotReloaded($"{objection}. Unless this is intended, correct the files before a restart, which would use them");
-        }
-        else
-        {
-            Use(loaded);
+            Use(renewed);
+            return;
         }
 
-        if (_options.ValidatesServers && wasTrusted && _current.TrustFault is { } fault)
-            _log.OwnCertificateDistrusted(fault);
+        (_current, _waiting) = (previous, renewed);
+        if (_calendar.GetUtcNow() < _remindAt)
+            return;
+
+        _remindAt = _calendar.GetUtcNow() + ReminderInterval;
+        _log.CertificatesNotReloaded($"{objection}. Correct the files, or restart the server to use them as they are");
     }
 
     /// <returns>Why the renewed certificate must not replace the previous one now, or null.</returns>
@@ -129,6 +143,8 @@ internal sealed class TlsCertificates : IAsyncDisposable
     {
         DateTimeOffset now = _calendar.GetUtcNow();
         if (previous.InvalidityAt(now) is not null)
+            return null;
+        if (previous.NotAfter - now < ExpiryMargin && FaultOf(renewed) is null)
             return null;
 
         // Check the names first. If they are malformed, that throws during the reload, and not during a later poll.

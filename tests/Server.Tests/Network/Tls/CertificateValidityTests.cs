@@ -128,6 +128,24 @@ public sealed class CertificateValidityTests : IDisposable
     }
 
     [Fact]
+    public async Task Held_back_certificate_is_reported_hourly_and_takes_effect_before_the_previous_one_expires()
+    {
+        using TestAuthority next = new("CN=Root That Only Peers Trust");
+        Write("CN=valid", -1, 2);
+        Trust(_authority.Root);
+        await using TlsCertificates certificates = WatchAsMember();
+        Write(next.Issue("CN=new"));
+        Assert.Equal(NotReloaded, await NextEventAsync(TimeSpan.FromSeconds(1)));
+
+        _calendar.Advance(TimeSpan.FromHours(1));
+        Assert.Equal((NotReloaded, "CN=valid"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+
+        _calendar.Advance(certificates.TimeToExpiry - TimeSpan.FromMinutes(4));
+        Assert.Equal((Reloaded, "CN=new"), (await NextEventAsync(TimeSpan.FromSeconds(1)), Subject(certificates)));
+        Assert.Equal(Distrusted, await NextEventAsync(TimeSpan.Zero));
+    }
+
+    [Fact]
     public async Task Client_port_needs_neither_clientAuth_nor_trust_that_the_previous_certificate_lacked()
     {
         using TestAuthority next = new("CN=Next Root");
