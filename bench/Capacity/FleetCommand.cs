@@ -13,7 +13,7 @@ internal static class FleetCommand
         {
             Description = "The numbers of sessions. Each needs an open file.",
             AllowMultipleArgumentsPerToken = true,
-            DefaultValueFactory = _ => [3_000, 5_000, 9_000],
+            DefaultValueFactory = _ => [2_000, 3_000, 4_000, 9_000],
         };
         (Option<string[]> only, Option<bool> jit, Option<bool> markdown) = (CommonOptions.Only(), CommonOptions.Jit(), CommonOptions.Markdown());
         only.AcceptOnlyFromAmong("plain", "tls", "cpu", "overload");

@@ -13,6 +13,7 @@ internal static class HandshakeRuns
 {
     private const double MaxCpuRatio = 1.25;
     private const double MinOverloadRatio = 0.8;
+    private const int WarmUpRounds = 5;
     private const int Rounds = 7;
     private const int RoundSize = 120;
 
@@ -31,15 +32,15 @@ internal static class HandshakeRuns
 
         List<(double Result, double Baseline)> servers = [];
         List<(double Result, double Baseline)> clients = [];
-        for (int round = 0; round < Rounds; round++)
+        for (int round = 0; round < WarmUpRounds + Rounds; round++)
         {
             (double bareServer, double bareClient) = await CpuOfAsync(bare, () => RunAllAsync(Prepare(ensemble, RoundSize), bare.EndPoint));
             servers.Add(((await CpuOfAsync(member, () => RunAllAsync(Prepare(ensemble, RoundSize), member.EndPoint))).Server, bareServer));
             clients.Add(((await CpuOfAsync(bare, () => RunSdkAsync(ensemble, bare.EndPoint))).Client, bareClient));
         }
 
-        bool isServerMet = AddCpu(table, "Server", servers);
-        return AddCpu(table, "SDK", clients) && isServerMet;
+        bool isServerMet = AddCpu(table, "Server", servers[WarmUpRounds..]);
+        return AddCpu(table, "SDK", clients[WarmUpRounds..]) && isServerMet;
     }
 
     public static async Task<bool> AddOverloadAsync(Table table)
@@ -74,7 +75,7 @@ internal static class HandshakeRuns
     }
 
     private static void Add(Table table, string name, double result, double baseline, double target, bool isMet) => table.Add(
-        name, Table.Number(result), Table.Number(baseline), Table.Ratio(result / baseline), Table.Ratio(target), isMet ? "yes" : "NO");
+        name, Table.Number(result), Table.Number(baseline), Table.Percent(result / baseline), Table.Percent(target), isMet ? "yes" : "NO");
 
     private static PreparedHandshake[] Prepare(InitEnsemble ensemble, int count) =>
         [.. ParallelEnumerable.Range(0, count).Select(_ => new PreparedHandshake(ensemble.Tls!))];

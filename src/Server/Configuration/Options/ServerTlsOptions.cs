@@ -113,8 +113,8 @@ public sealed class ServerTlsOptions
     public TimeSpan DetectionTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The maximum number of concurrent handshakes. At the limit, the oldest handshake is aborted to admit a new one if it has run for at
-    /// least a second. Otherwise the new one is rejected.
+    /// The maximum number of concurrent handshakes. Further clients wait, for up to <see cref="HandshakeTimeout"/>. A waiting client
+    /// can replace a handshake that has run for two seconds.
     /// </summary>
     public int MaxHandshakes { get; set; } = DefaultMaxHandshakes;
 
