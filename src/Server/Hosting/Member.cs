@@ -250,13 +250,14 @@ internal sealed class Member : IAsyncDisposable
         + $"that file instead, stop all members and, on each, delete the '.dynamic.next' file next to it. Acknowledged writes can be lost "
         + $"if a quorum of that list does not have the latest data");
 
-    private void Introduce(long voter) => _loop!.PostToMember(peer =>
+    private void Introduce(long server) => _loop!.PostToMember(peer =>
     {
-        if (peer.Election.State is not (PeerState.Following or PeerState.Leading))
+        // A running election notifies the voters itself.
+        if (peer.Election.State == PeerState.Looking && peer.Membership.IsVoter(server))
             return;
 
-        ElectionNotification role = peer.Votes.Stamp(ElectionResponse.To(peer.Election, voter));
-        peer.Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, voter, role));
+        ElectionNotification role = peer.Votes.Stamp(ElectionResponse.To(peer.Election, server));
+        peer.Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, server, role));
     });
 
     private void CutBlocked()

@@ -38,7 +38,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
     /// <summary>Receives a voter's id and its memory limit in bytes after each check.</summary>
     public Action<long, long>? MemoryLimitReceived { get; init; }
 
-    /// <summary>Sends a notification to a new voter. Two servers that joined separately would otherwise not meet before an election.</summary>
+    /// <summary>Sends a notification to a member that would otherwise get none before an election, such as a new voter.</summary>
     public Action<long>? Introduce { get; init; }
 
     /// <summary>Receives an unexpected exception, after which a voter's status would be stale.</summary>
@@ -130,6 +130,10 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
             if (process is not null && _members?.Find(server) is not null)
                 Duplicates.Observe(server, process, AddressOf(stream.Remote));
             _voters.GetValueOrDefault(server)?.Wake.Writer.TryWrite(true);
+
+            // The election answers an observer only while the observer looks for a leader.
+            if (notification.State != PeerState.Looking && IsObserver(server))
+                Introduce?.Invoke(server);
         }
     }
 
@@ -151,6 +155,12 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
     }
 
     private static IPAddress AddressOf(IPEndPoint remote) => remote.Address.IsIPv4MappedToIPv6 ? remote.Address.MapToIPv4() : remote.Address;
+
+    private bool IsObserver(long server)
+    {
+        lock (_lock)
+            return _members?.Find(server) is { IsParticipant: false };
+    }
 
     /// <summary>Changes a contact. One of a non-voter, which may be about to join, is kept only while it is connected.</summary>
     private void Update(long server, Func<VoterContact, VoterContact> change)
@@ -204,6 +214,10 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
             else if (contact.HasVoted)
             {
                 voter.Health.Unverified("It runs Apache ZooKeeper or a release before 0.3.0, which cannot be checked.");
+            }
+            else if (contact.Connection is not null && IsObserver(myId))
+            {
+                voter.Health.Unverified("It has not responded to this observer, which is normal for a release before 0.3.0.");
             }
             else if (contact.ExplainSilence(myId, time) is { } cause)
             {

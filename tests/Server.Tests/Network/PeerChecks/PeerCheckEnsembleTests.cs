@@ -139,6 +139,30 @@ public sealed class PeerCheckEnsembleTests
     }
 
     [Fact]
+    public async Task Observer_verifies_a_voter_that_it_has_never_asked_for_the_leader()
+    {
+        await using CheckedEnsemble ensemble = new();
+        ensemble.Configure = (id, options) =>
+        {
+            (options.ReconfigEnabled, options.Security.SkipAccessLists, options.Ensemble.StandaloneEnabled) = (true, true, false);
+            options.Ensemble.Servers[2] = EnsembleMemberOptions.Parse($"{ensemble.Address(2)}:observer");
+            if (id != 3)
+                options.Ensemble.Servers.Remove(3);
+        };
+        for (int id = 1; id <= 3; id++)
+        {
+            await ensemble.StartAsync(id);
+            await ensemble.WaitForServiceAsync(id);
+        }
+
+        using RawClient client = await RawClient.ConnectAsync(ensemble.Hosts[1].Endpoint, 60_000);
+        ReconfigRequest join = new($"server.3={ensemble.Address(3)};{ensemble.Hosts[3].Endpoint}", null, null, -1);
+        Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.Reconfig, join)).Header.Error);
+
+        await ensemble.WaitAsync(2, "peer.3\tverified", advances: false);
+    }
+
+    [Fact]
     public async Task Two_servers_with_one_id_are_reported()
     {
         await using CheckedEnsemble ensemble = new();

@@ -47,6 +47,25 @@ public sealed class PeerCheckTests
         }
     }
 
+    [Theory]
+    [InlineData("participant", true)]
+    [InlineData("observer", false)]
+    public async Task Restarted_voter_owes_a_notification_only_to_voters(string role, bool isFailure)
+    {
+        await using PeerCheck check = new(1, _log, _time);
+        await using PeerStream before = new(Stream.Null, new IPEndPoint(IPAddress.Loopback, 1)), after = new(Stream.Null, before.Remote);
+        check.Connected(2, before);
+        check.Received(2, before, default);
+        check.Connected(2, after);
+
+        check.SetMembers(QuorumConfiguration.Parse($"server.1=zk1.test.invalid:1:2:{role}\nserver.2=zk2.test.invalid:3:4"));
+        Task found = Eventually.HoldsAsync(() => check.Read()[0].Reason.Contains("respond", StringComparison.Ordinal), () => $"{check.Read()[0]}");
+        await _time.AdvanceUntilAsync(found, TimeSpan.FromSeconds(1));
+        await found;
+
+        Assert.Equal(isFailure ? Verdict.Failed : Verdict.Unverified, check.Read()[0].Verdict);
+    }
+
     [Fact]
     public async Task Announcement_leaves_the_ensemble_identity_readable()
     {
