@@ -73,6 +73,29 @@ public sealed class FaultToleranceTests
         await site.ViewAsync("overview", static data => data.ToJsonString().Contains("can take no failure", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task The_overview_is_only_partly_checked_if_members_do_not_report_their_checks()
+    {
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new()
+        {
+            Configure = static (_, options) => options.FourLetterWords = new HashSet<string> { "conf" },
+        });
+        await using Site site = await Site.StartAsync(connectionString: ensemble.ConnectionString);
+
+        JsonNode page = await site.ViewAsync("overview", static data => data.ToJsonString().Contains("unverified", StringComparison.Ordinal));
+
+        Assert.Contains("\"note\":\"The connections and settings of voter", page.ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_observer_does_not_make_a_voter_unverified()
+    {
+        EnsembleStatus status = Status(3, "1,2,3");
+        EnsembleServer observer = new() { Address = "zk4:2181", Id = 4, Diagnostics = new Dictionary<string, string> { ["peer.2"] = "unverified" } };
+
+        Assert.Empty(FaultTolerance.Of(status with { Servers = [.. status.Servers, observer] }).Unverified);
+    }
+
     private static EnsembleStatus Status(int voters, string inSync, string failed = "", string groups = "")
     {
         int[] ids = [.. Enumerable.Range(1, voters)];

@@ -97,5 +97,6 @@ internal sealed record FaultTolerance(int? Failures, string Summary)
 
     private static bool IsVerified(long voter, EnsembleStatus status) =>
         status.Servers.Any(server => server.Id == voter && MemberReports.Checks(server).Any())
-        && !status.Servers.SelectMany(MemberReports.Checks).Contains(new(voter, IsVerified: false, Failure: null));
+        && !status.Servers.Where(server => MemberReports.IsVoter(status, server) != false)
+            .SelectMany(MemberReports.Checks).Contains(new(voter, IsVerified: false, Failure: null));
 }

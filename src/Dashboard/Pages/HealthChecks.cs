@@ -38,9 +38,8 @@ internal sealed class HealthChecks(
                 server, "The server does not report that it enforces inherited ACLs, so applications may read each other's znodes.", IsSevere: true)));
         }
 
-        string? gap = status.HasQuorum && tolerance.Failures is null ? tolerance.Summary : null;
-        string unverified = tolerance.Unverified.Count > 0 ? $", {tolerance.Unverified.Count} unverified" : "";
-        return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting{unverified}", problems, Note: gap);
+        string? gap = status.HasQuorum && tolerance.Failures is null ? tolerance.Summary : EnsembleRisks.Unverified(tolerance);
+        return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting", problems, Note: gap);
     }
 
     public async Task<AreaHealth?> LocksAsync(ZnodePath root, CancellationToken cancellationToken)
