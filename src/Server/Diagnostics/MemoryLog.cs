@@ -49,6 +49,12 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
             LogTooManySessions(logger, remote, count);
     }
 
+    public void ReconnectRejected(long session, IPEndPoint remote)
+    {
+        if (throttle.ShouldLog(nameof(ReconnectRejected)))
+            LogReconnectRejected(logger, session, remote);
+    }
+
     private static string DescribeLargest(WatchTable watches, IEnumerable<ClientLink> links) => string.Join(
         ", ",
         links.Where(static link => link.WatchCost > 0).OrderByDescending(static link => link.WatchCost).Take(NamedClients)
@@ -84,4 +90,9 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
         "Rejected a new session of {Remote}: {Count} sessions fill the memory for sessions. Check for a client that opens sessions without "
         + "closing them, or give the servers more memory. See docs/server/memory.md")]
     private static partial void LogTooManySessions(ILogger logger, IPEndPoint remote, int count);
+
+    [LoggerMessage(946, LogLevel.Warning,
+        "Rejected a reconnect of session 0x{Session:x} at {Remote}, because its watches did not fit (event 943). The session expires "
+        + "unless another member accepts it. See docs/server/memory.md")]
+    private static partial void LogReconnectRejected(ILogger logger, long session, IPEndPoint remote);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Tree;
 
@@ -16,6 +17,8 @@ internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
 
         if (SiblingListing.IsOptIn(path))
             caller.Watcher.WantsSiblings = true;
+        if (Ascii.Equals(path, RejectedWatches.OptInPath))
+            caller.Watcher.RecoversWatches = true;
 
         ErrorCode error = GetDataOperation.Find(path, state, caller, out Znode znode);
         if (error == ErrorCode.NoAuth && !watch && IsOpenIdentity(znode, state))

@@ -18,6 +18,9 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>The most recently negotiated timeout, which expiry uses.</summary>
     public int NegotiatedMilliseconds { get; set; } = timeoutMilliseconds;
 
+    /// <summary>The monotonic time until which this server rejects the session's reconnects, because its watches did not fit.</summary>
+    public long RejectedUntil { get; set; } = long.MinValue;
+
     /// <summary>Whether the closeSession transaction is in flight. The session's requests are dropped from then on.</summary>
     public bool IsClosing { get; set; }
 

@@ -6,8 +6,7 @@ namespace Coordination.Server.Watches;
 /// <param name="Bytes">The limit for the memory of all watches.</param>
 internal readonly record struct WatchLimits(int PerWatcher, int Total, long Bytes = long.MaxValue)
 {
-    /// <summary>The number of watches that a connection gets even when their memory is full, so that it can wait for locks.</summary>
-    public const int Guaranteed = 16;
+    public const int Guaranteed = Protocol.RejectedWatches.Guaranteed;
 
     private const int TypicalBytes = 128;
 

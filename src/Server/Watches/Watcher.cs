@@ -20,6 +20,9 @@ internal abstract class Watcher
     /// <summary>Whether the connection has opted in to <see cref="SiblingEvents"/>.</summary>
     internal bool WantsSiblings { get; set; }
 
+    /// <summary>Whether the connection has opted in to <see cref="RejectedWatches"/>. Every SDK that asks for siblings also recovers.</summary>
+    internal bool RecoversWatches { get => field || WantsSiblings; set; }
+
     /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
     internal int Number { get; set; }
 

@@ -14,6 +14,7 @@ public sealed class SessionLimitTests
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, 10 * Bound) });
         TestClient greedy = driver.Connect();
+        greedy.Exists(Watches.RejectedRestoreTests.OptInPath);
         TestClient other = driver.Connect();
         for (int i = 0; i < Bound; i++)
             Assert.Equal(ErrorCode.NoNode, greedy.Exists($"/w{i}", watch: true).Error);
@@ -72,6 +73,7 @@ public sealed class SessionLimitTests
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, Bound) });
         TestClient client = driver.Connect();
+        client.Exists(Watches.RejectedRestoreTests.OptInPath);
         string[] paths = [.. Enumerable.Range(0, Bound).Select(static i => $"/{i:D3}" + new string('x', 20 * 256))];
 
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.SetWatches2, new SetWatches2(0, [], paths[..5], [], [], [])));
@@ -95,6 +97,7 @@ public sealed class SessionLimitTests
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, Bound) });
         TestClient client = driver.Connect();
+        client.Exists(Watches.RejectedRestoreTests.OptInPath);
         string[] paths = [.. Enumerable.Range(0, Bound).Select(static i => $"/p{i}")];
 
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.SetWatches2, new SetWatches2(0, [], [], [], paths, [])));

@@ -55,11 +55,14 @@ public sealed class WatchMemoryTests
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(WellKnownXid.SetWatches, true)]
-    public void SetWatches_restores_all_or_none_and_disconnects_a_client_that_would_ignore_the_error(int xid, bool isClosed)
+    [InlineData(1, RejectedRestoreTests.OptInPath, false)]
+    [InlineData(1, "/zookeeper/coordination/sibling-events", false)]
+    [InlineData(1, "/", true)]
+    [InlineData(WellKnownXid.SetWatches, "/", true)]
+    public void SetWatches_restores_all_or_none_and_disconnects_a_client_that_would_ignore_the_error(int xid, string firstRead, bool isClosed)
     {
         TestClient client = _server.Connect();
+        client.Exists(firstRead);
         string[] paths = [.. Enumerable.Range(0, 5001).Select(static i => $"/{i}")];
         client.Send(OpCode.SetWatches, new SetWatches(0, [], paths[1..], []), xid);
         Assert.Equal((ErrorCode.Ok, 5000), (client.Next().Error, Table.Count));
@@ -71,6 +74,7 @@ public sealed class WatchMemoryTests
     private TestClient Leak(OpCode way, int padding = 0)
     {
         TestClient client = _server.Connect();
+        client.Exists(RejectedRestoreTests.OptInPath);
         ErrorCode error = ErrorCode.Ok;
         for (int i = 0; error != ErrorCode.BadArguments; i++)
         {

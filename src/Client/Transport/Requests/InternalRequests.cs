@@ -37,6 +37,9 @@ internal static class InternalRequests
 
     public static PendingRequest AskForSiblings() => new InternalRequest<ExistsRequest>(OpCode.Exists, new(SiblingEvents.OptInPath, Watch: false));
 
+    public static PendingRequest AcceptRejectedWatches() =>
+        new InternalRequest<ExistsRequest>(OpCode.Exists, new(RejectedWatches.OptInPath, Watch: false));
+
     /// <summary>Removes a watch that has no listeners. The path is a server path.</summary>
     public static PendingRequest RemoveWatches(string path, WatcherType type) =>
         new InternalRequest<RemoveWatchesRequest>(OpCode.RemoveWatches, new(path, type));

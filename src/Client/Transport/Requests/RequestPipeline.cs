@@ -78,6 +78,8 @@ internal sealed class RequestPipeline(
     {
         if (Watches.WantsSiblings)
             Write(connection, InternalRequests.AskForSiblings(), now);
+        if (Watches.Count > RejectedWatches.Guaranteed)
+            Write(connection, InternalRequests.AcceptRejectedWatches(), now);
         foreach (SetWatches2 batch in Watches.Batches(session.Seen.LastZxid))
             Write(connection, InternalRequests.SetWatches(batch), now);
     }

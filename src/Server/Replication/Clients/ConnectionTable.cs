@@ -65,6 +65,16 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     public void CloseMoved(ClientLink link, string destination = "another server") =>
         Close(link, CloseReason.SessionMovedAway, TraceKind.SessionRefused, $"the session moved to {destination}");
 
+    /// <summary>
+    /// Disconnects a client whose watches cannot be restored, and keeps it out long enough for its session to expire unless another member
+    /// accepts it. Otherwise each futile reconnect would renew the session, and keep locks that the client cannot release.
+    /// </summary>
+    public void CloseWithoutWatches(ClientLink link)
+    {
+        link.Session!.RejectedUntil = context.Now + (3L * link.SessionTimeoutMilliseconds);
+        Close(link, CloseReason.WatchesRejected);
+    }
+
     public bool CloseAll(Func<ClientLink, bool> matches, CloseReason reason)
     {
         bool any = false;

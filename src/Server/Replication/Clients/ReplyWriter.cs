@@ -71,9 +71,8 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         if (context.IsSlow(receivedAt))
             context.ReportSlow(link, header.Type, SlowRequest.PathOfRead(header.Type, context.ReaderOf(record)), receivedAt);
 
-        // Apache's Java and C clients restore watches with this xid and ignore the response, so they would wait forever for the events.
-        if (error == ErrorCode.BadArguments && xid == WellKnownXid.SetWatches && operation is SetWatchesOperation)
-            connections.Close(link, CloseReason.WatchesRejected);
+        if (error == ErrorCode.BadArguments && operation is SetWatchesOperation && !link.RecoversWatches)
+            connections.CloseWithoutWatches(link);
     }
 
     public void SendWrite(ClientLink link, in Proposal proposal, in OperationResult result, ErrorCode error)

@@ -32,6 +32,10 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
     /// <summary>How far the throttle's token bucket was below full, sampled at each admitted handshake.</summary>
     public Summary TokenDeficit => _tokenDeficit;
 
+    /// <summary>The session that a handshake resumes, or 0 for a new one.</summary>
+    public static long SessionIdOf(ReadOnlySpan<byte> handshake) =>
+        handshake.Length < SessionIdOffset + sizeof(long) ? 0 : BinaryPrimitives.ReadInt64BigEndian(handshake[SessionIdOffset..]);
+
     /// <summary>Whether the frame may go to the replica. If not, the reason has been logged and the caller must close the connection.</summary>
     public bool Admit(ConnectedClient client, ReadOnlySpan<byte> frame, long now)
     {
@@ -68,7 +72,8 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
 
     private bool AdmitHandshake(ConnectedClient client, ReadOnlySpan<byte> frame, long now)
     {
-        bool isNew = frame.Length < SessionIdOffset + sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(frame[SessionIdOffset..]) == 0;
+        long sessionId = SessionIdOf(frame);
+        bool isNew = sessionId == 0;
         if (_restore.IsRestoring || (isNew && RestoreHold.Find(replica.State.Sessions) is not null))
         {
             _log.Runtime.SessionHeld(client.Connection.RemoteAddress, replica.HoldRemaining ?? TimeSpan.Zero);
@@ -76,6 +81,10 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
         else if (isNew && !replica.HasSpaceForSessions && !_limits.OpensLocalSessions)
         {
             _log.NoSpaceForSession(client.Connection.RemoteAddress);
+        }
+        else if (replica.State.Sessions.TryGet(sessionId, out Session? session) && now < session.RejectedUntil)
+        {
+            _log.Memory.ReconnectRejected(sessionId, client.Connection.RemoteAddress);
         }
         else if (!_throttle.Admits(isNew, now))
         {

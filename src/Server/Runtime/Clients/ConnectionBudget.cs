@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
@@ -19,17 +18,11 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
 
-    /// <summary>In a handshake, the session id follows the protocol version, the last zxid and the timeout.</summary>
-    private const int SessionIdOffset = sizeof(int) + sizeof(long) + sizeof(int);
-
     private readonly long _limit = dependencies.Limits.MaxConnectionBytes;
     private long _bytes;
     private long _admittedBytes;
 
     public bool IsExceeded => _bytes > _limit;
-
-    public static bool OpensSession(ReadOnlySpan<byte> handshake) =>
-        handshake.Length < SessionIdOffset + sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(handshake[SessionIdOffset..]) == 0;
 
     public void Add(ConnectedClient client) => _bytes += BytesOf(client);
 
@@ -43,7 +36,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     /// <summary>Whether a handshake fits. If so, the caller must set <see cref="ConnectedClient.SentHandshake"/>.</summary>
     public bool TryAdmit(ConnectedClient client, ReadOnlySpan<byte> handshake, IReadOnlyCollection<ConnectedClient> all)
     {
-        bool isNew = OpensSession(handshake);
+        bool isNew = AdmissionControl.SessionIdOf(handshake) == 0;
         long keptFree = _limit / (isNew ? 8 : 32);
         ReplicaStatistics statistics = replica.Statistics;
         int sessions = statistics.SessionCount + statistics.LocalSessionCount;

@@ -94,12 +94,12 @@ internal sealed class TrafficDriver : IDisposable
         return connection;
     }
 
-    public static byte[] Handshake(int timeout)
+    public static byte[] Handshake(int timeout, long session = 0, byte[]? password = null)
     {
         using FrameBuffer bytes = new();
         int mark = bytes.BeginFrame();
         JuteWriter writer = new(bytes);
-        new ConnectRequest(0, 0, timeout, 0, new byte[16], false).Write(ref writer);
+        new ConnectRequest(0, 0, timeout, session, password ?? new byte[16], false).Write(ref writer);
         writer.Flush();
         bytes.EndFrame(mark);
         return bytes.WrittenSpan.ToArray();

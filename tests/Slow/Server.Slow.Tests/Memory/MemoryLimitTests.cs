@@ -335,6 +335,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     /// <summary>Sets watches until the server rejects one.</summary>
     private static async Task LeakAsync(RawClient client, bool restores)
     {
+        await client.CallAsync(OpCode.Exists, new ExistsRequest("/zookeeper/coordination/rejected-watches", Watch: false));
         using FrameBuffer requests = new();
         for (bool isRejected = false; !isRejected; requests.Clear())
         {
