@@ -263,14 +263,19 @@ public sealed class HistoryFilesTests
         Assert.Equal(Zxid.Create(1, 21), engine.LocateHistory(Zxid.Create(1, 21), Zxid.Create(1, 30)));
     }
 
-    [Fact]
-    public void A_new_epoch_does_not_hide_the_entries_after_a_damaged_record()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_epoch_does_not_hide_the_entries_after_a_damaged_record(bool looksLikePadding)
     {
         SimulatedDisk disk = Logged([.. Epoch(1, 20), .. Epoch(2, 10)], rollEvery: 10);
         using StorageEngine engine = StorageEngine.Open(disk, Options);
         string path = Path.Combine(Options.LogFiles, DataFileName.Log(Zxid.Create(1, 11)));
         byte[] bytes = disk.Get(path);
-        bytes[200] ^= 1;
+        if (looksLikePadding)
+            bytes.AsSpan(FileHeader.Length, LogRecord.PrefixLength).Clear();
+        else
+            bytes[200] ^= 1;
         disk.Put(path, bytes);
         Assert.Null(engine.LocateHistory(Zxid.Create(1, 5), Zxid.Create(2, 10)));
         Assert.Null(engine.LocateHistory(Zxid.Create(1, 20), Zxid.Create(2, 10)));

@@ -52,7 +52,7 @@ internal sealed class LogCursor(
                 return true;
             }
 
-            _isAfterDamage |= status is not (LogReadStatus.EndOfFile or LogReadStatus.Padding);
+            _isAfterDamage |= status == LogReadStatus.Padding ? HidesEndOfEpoch(_reader) : status != LogReadStatus.EndOfFile;
             CloseFile();
         }
 
@@ -61,6 +61,13 @@ internal sealed class LogCursor(
 
     /// <inheritdoc/>
     public void Dispose() => CloseFile();
+
+    /// <summary>Whether data follows what looks like padding. The padding is read only where zxids could not reveal the gap.</summary>
+    private bool HidesEndOfEpoch(LogSegmentReader reader)
+    {
+        bool precedesNewEpoch = _next < files.Count && files[_next].First.Epoch > Zxid.Epoch;
+        return precedesNewEpoch && LogTail.FindDataEnd(reader.File, reader.Offset) > reader.Offset;
+    }
 
     private void CloseFile()
     {
