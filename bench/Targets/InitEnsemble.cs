@@ -112,7 +112,8 @@ internal sealed class InitEnsemble : IDisposable
 
     private static void RunTool(params string[] arguments)
     {
-        using Process tool = Process.Start(new ProcessStartInfo("dotnet", [KnownServers.Built("Cli"), .. arguments]) { RedirectStandardOutput = true })!;
+        ProcessStartInfo start = new("dotnet", [KnownServers.Built("Cli"), .. arguments]) { RedirectStandardOutput = true, UseShellExecute = false };
+        using Process tool = Process.Start(start)!;
         string output = tool.StandardOutput.ReadToEnd();
         tool.WaitForExit();
         if (tool.ExitCode != 0)

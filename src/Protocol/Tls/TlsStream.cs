@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 
@@ -9,6 +10,8 @@ namespace Coordination.Protocol;
 /// </summary>
 /// <remarks>A detached stream is not thread-safe. After any exception, it can only be disposed.</remarks>
 /// <param name="network">The stream for the handshake. This object owns it.</param>
+[SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "Each result is taken once, after it has completed.")]
+[SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Only completed operations are read.")]
 internal sealed class TlsStream(Stream network) : SslStream(new CipherStream(network), leaveInnerStreamOpen: false)
 {
     /// <summary>Three full records. It bounds the ciphertext that waits for a peer that is not reading.</summary>

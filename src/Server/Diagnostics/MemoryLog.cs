@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
-using Coordination.Server.Watches;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
@@ -10,7 +9,7 @@ namespace Coordination.Server.Diagnostics;
 /// <summary>Messages about the memory of watches, connections and other voters: events 940 to 949.</summary>
 internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
 {
-    private const int NamedClients = 3;
+    public const int NamedClients = 3;
 
     public void SmallestVoter(VoterLimit voter) => LogSmallestVoter(logger, voter.Sid, voter.Bytes);
 
@@ -20,16 +19,16 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
             LogBoundByVoter(logger, voter.Sid);
     }
 
-    public void ManyWatches(WatchTable watches, IEnumerable<ClientLink> links)
+    public void ManyWatches(int count, long bytes, Func<string> largest)
     {
         if (throttle.ShouldLog(nameof(ManyWatches)))
-            LogManyWatches(logger, watches.Count, watches.Bytes, DescribeLargest(watches, links));
+            LogManyWatches(logger, count, bytes, largest());
     }
 
-    public void WatchRejected(ClientLink link, WatchTable watches, IEnumerable<ClientLink> links)
+    public void WatchRejected(ClientLink link, string limit, Func<string> largest)
     {
         if (throttle.ShouldLog(nameof(WatchRejected)))
-            LogWatchRejected(logger, link.SessionId, link.RemoteAddress, watches.LastExceeded, DescribeLargest(watches, links));
+            LogWatchRejected(logger, link.SessionId, link.RemoteAddress, limit, largest());
     }
 
     public void TooManyConnections(IPEndPoint remote, IEnumerable<ClientLink> links)
@@ -54,14 +53,6 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
         if (throttle.ShouldLog(nameof(ReconnectRejected)))
             LogReconnectRejected(logger, session, remote);
     }
-
-    private static string DescribeLargest(WatchTable watches, IEnumerable<ClientLink> links) => string.Join(
-        ", ",
-        links.Where(static link => link.WatchCost > 0).OrderByDescending(static link => link.WatchCost).Take(NamedClients)
-            .Select(link => string.Create(
-                CultureInfo.InvariantCulture,
-                $"session 0x{link.SessionId:x} at {link.RemoteAddress} ({link.WatchCost}, such as {RuntimeLog.Quote(watches.ExamplePathOf(link))})"))
-            .DefaultIfEmpty("none"));
 
     [LoggerMessage(940, LogLevel.Information, "Server {Sid} has the smallest memory limit of the voters, so the tree may use {Limit} bytes")]
     private static partial void LogSmallestVoter(ILogger logger, long sid, long limit);

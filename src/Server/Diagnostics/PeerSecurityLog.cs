@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages about quorum TLS and SASL: events 860 to 879. Failures are rate-limited, as any host can cause them.</summary>
+/// <summary>Messages about quorum TLS and SASL: events 860 to 879, and 920. Failures are rate-limited, as any host can cause them.</summary>
 internal sealed partial class PeerSecurityLog(ILogger logger, LogThrottle throttle)
 {
     public void Secured(string tls, string sasl) => LogSecured(logger, tls, sasl);
@@ -19,6 +19,12 @@ internal sealed partial class PeerSecurityLog(ILogger logger, LogThrottle thrott
         if (throttle.ShouldLog(nameof(ElectionHandshakeFailed)))
             LogElectionHandshakeFailed(logger, server, reason);
     }
+
+    public void OwnCertificateDistrusted(string reason) => LogOwnCertificateDistrusted(logger, reason);
+
+    [LoggerMessage(920, LogLevel.Error,
+        "The next election may fail, because {Reason}. Add the issuer to ssl.quorum.trustStore, or install a certificate from a trusted issuer")]
+    private static partial void LogOwnCertificateDistrusted(ILogger logger, string reason);
 
     [LoggerMessage(860, LogLevel.Information, "Between members, TLS is {Tls} and SASL is {Sasl}")]
     private static partial void LogSecured(ILogger logger, string tls, string sasl);

@@ -27,10 +27,6 @@ internal sealed partial class ServerLog
         "Disconnected {Remote}: its certificate {Subject} is revoked by /zookeeper/revoked/{Key}. The client needs a certificate with a new key")]
     private static partial void LogCertificateRevoked(ILogger logger, EndPoint? remote, string subject, string key);
 
-    [LoggerMessage(920, LogLevel.Error,
-        "The next election may fail, because {Reason}. Add the issuer to ssl.quorum.trustStore, or install a certificate from a trusted issuer")]
-    private static partial void LogOwnCertificateDistrusted(ILogger logger, string reason);
-
     public PeerSecurityLog PeerSecurity => new(logger, _throttle);
 
     public void HandshakeFailed(IPEndPoint remote, string reason)
@@ -49,8 +45,6 @@ internal sealed partial class ServerLog
     public void Secured(IPEndPoint endpoint) => LogSecured(logger, endpoint);
 
     public void CertificateNotValid(string reason) => LogCertificateNotValid(logger, reason);
-
-    public void OwnCertificateDistrusted(string reason) => LogOwnCertificateDistrusted(logger, reason);
 
     public void CertificatesReloaded() => LogCertificatesReloaded(logger);
 

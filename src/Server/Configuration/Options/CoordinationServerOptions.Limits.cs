@@ -102,6 +102,8 @@ public sealed partial class CoordinationServerOptions
     internal MemoryBudget MemoryBudget =>
         new((MemoryLimit ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) is > 0 and var limit ? limit : long.MaxValue, MaxRequestSize);
 
+    internal long EffectiveMemoryLimit => MemoryBudget.Limit;
+
     /// <summary>Limits how fast sessions can be opened (<c>connectionMaxTokens</c> and related settings).</summary>
     /// <value>The token bucket settings. Default: no throttle.</value>
     public ConnectionThrottleOptions ConnectionThrottle { get; } = new();

@@ -47,7 +47,7 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
         string ValueOf(string key) => key switch
         {
             Secret => secretProof is null ? None : Convert.ToHexString(SHA256.HashData(secretProof), 0, sizeof(long)),
-            Memory => options.MemoryBudget.Limit.ToString(CultureInfo.InvariantCulture),
+            Memory => options.EffectiveMemoryLimit.ToString(CultureInfo.InvariantCulture),
             "minSessionTimeout" => options.EffectiveMinSessionTimeout.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture),
             "maxSessionTimeout" => options.EffectiveMaxSessionTimeout.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture),
             _ => ServerSettings.Find(key)!.Show(options),

@@ -73,7 +73,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
             bool wasTrusted = _current.TrustFault is null;
             ReloadIfChanged();
             if (_options.ValidatesServers && wasTrusted && _current.TrustFault is { } fault)
-                _log.OwnCertificateDistrusted(fault);
+                _log.PeerSecurity.OwnCertificateDistrusted(fault);
         }
     }
 
