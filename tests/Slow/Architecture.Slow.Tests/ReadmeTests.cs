@@ -25,7 +25,7 @@ public sealed partial class ReadmeTests
         const string usings = "using Coordination.Recipes; using System.Reactive.Linq;\n";
         string[] programs = Programs("README.md");
 
-        Assert.Equal(5, programs.Length);
+        Assert.Equal(6, programs.Length);
         Assert.All(programs, static program => Rule.HasNoViolations(Errors(usings + program)));
     }
 
