@@ -55,7 +55,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The bytes that were received but not yet consumed. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
-    /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read takes at most 16 KiB from the socket.</summary>
+    /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read takes about 16 KiB from the socket.</summary>
     public int ReadTarget { get; set; } = int.MaxValue;
 
     /// <summary>The bytes that <see cref="KeepUnsent"/> stored and that are not sent yet.</summary>

@@ -18,6 +18,7 @@ internal sealed class PolledTlsConnection(
     /// <summary>What TLS 1.3 adds to a record without padding: the header, the content type and the authentication tag.</summary>
     private const int RecordOverhead = 5 + 1 + 16;
 
+    private const int FullRecord = (16 << 10) + RecordOverhead;
     private const int MaxRead = 256 << 10;
     private const int Failed = -1;
 
@@ -56,7 +57,10 @@ internal sealed class PolledTlsConnection(
     /// <inheritdoc/>
     protected override int Receive(out int capacity)
     {
-        capacity = Math.Min(GetReceiveSpace().Count, MaxRead);
+        // Reads grow with an incomplete frame. The buffer's free space is no guide, because plain text arrives only in whole records: a
+        // small space would never fill, and a large one would overflow and double the buffer each time.
+        int wanted = Math.Min(Received.Length, ReadTarget - Received.Length);
+        capacity = Math.Clamp(wanted, FullRecord, MaxRead);
         byte[] ciphertext = ArrayPool<byte>.Shared.Rent(capacity);
         int count = TcpSocket.Receive(Descriptor, ciphertext.AsSpan(0, capacity));
         if (count > 0)
