@@ -4,6 +4,7 @@
 - name: Getting started
   href: getting-started.md
 - href: production.md
+- href: upgrading.md
 - name: SDK
   items:
     - href: sdk/client.md
@@ -87,6 +88,7 @@
   items:
     - href: internals/architecture.md
     - href: internals/storage.md
+    - href: internals/server-limits.md
     - href: internals/protocol.md
     - href: internals/simulation.md
     - href: internals/testing.md
