@@ -87,6 +87,7 @@
 - name: Internals
   items:
     - href: internals/architecture.md
+    - href: internals/sdk.md
     - href: internals/storage.md
     - href: internals/server-limits.md
     - href: internals/protocol.md
