@@ -6,7 +6,7 @@ public sealed class TempDirectory : IDisposable
 
     public string Path { get; }
 
-    public string Combine(string name) => System.IO.Path.Combine(Path, name);
+    public string Combine(string name) => System.IO.Path.Combine(Path, name.Replace('/', System.IO.Path.DirectorySeparatorChar));
 
     /// <summary>Copies another directory's content into this one, except the lock file of a running server.</summary>
     public void CopyFrom(string source)
@@ -27,9 +27,9 @@ public sealed class TempDirectory : IDisposable
         {
             Directory.Delete(Path, recursive: true);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A killed process may still be writing a file. Leave the directory for the operating system to clean up.
+            // A killed process may still be writing a file, and Windows does not delete read-only files. Leave the directory.
         }
     }
 }

@@ -50,7 +50,7 @@ public sealed class OfflineToolsTests : IDisposable
     {
         Result result = await RunAsync("plain", "verify", Damaged);
         Assert.Equal(ExitCode.DataRefused, result.Code);
-        Assert.Contains("version-2/log.1 state damaged offset 512 reason", result.Lines[1], StringComparison.Ordinal);
+        Assert.Contains($"{Path.Combine("version-2", "log.1")} state damaged offset 512 reason", result.Lines[1], StringComparison.Ordinal);
         Assert.Contains("Restore the file from a backup", result.Lines[2], StringComparison.Ordinal);
     }
 
@@ -115,7 +115,7 @@ public sealed class OfflineToolsTests : IDisposable
         int code = await ServerCommandLine.Build([]).Parse(arguments).InvokeAsync(
             new InvocationConfiguration { Output = output, Error = errors }, TestContext.Current.CancellationToken);
         Assert.Equal(before, Content());
-        return new Result(code, output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries), errors.ToString());
+        return new Result(code, output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries), errors.ToString());
     }
 
     private Dictionary<string, byte[]> Content() => Directory.EnumerateFiles(_directory.Path, "*", SearchOption.AllDirectories)

@@ -5,14 +5,17 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Configuration;
 
-/// <summary>A directory with configuration files. <c>{home}</c> in a text is replaced by the directory's path.</summary>
+/// <summary>A directory with configuration files. <c>{home}</c> in a text is replaced by the directory's path, with forward slashes.</summary>
 internal sealed class ConfigurationFixture : IDisposable
 {
     public const string Members = "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888\n";
 
     private readonly TempDirectory _home = new("configuration-");
 
-    public string Expand(string text) => text.Replace("{home}", _home.Path, StringComparison.Ordinal);
+    /// <summary>Doubles the backslashes of a Windows path, as <c>zoo.cfg</c> requires.</summary>
+    public static string Escape(string path) => path.Replace(@"\", @"\\", StringComparison.Ordinal);
+
+    public string Expand(string text) => text.Replace("{home}", _home.Path.Replace('\\', '/'), StringComparison.Ordinal);
 
     public string Write(string name, string text, Func<string, byte[]>? save = null)
     {

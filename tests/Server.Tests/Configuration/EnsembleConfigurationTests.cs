@@ -4,6 +4,7 @@ using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Hosting;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Configuration;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
@@ -69,7 +70,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     {
         string path = _directory.Combine(name);
         File.WriteAllText(path, Three.Trim());
-        QuorumConfiguration members = Read($"{Limits}dynamicConfigFile={path}\n").Options.Ensemble.Members!;
+        QuorumConfiguration members = Read($"{Limits}dynamicConfigFile={ConfigurationFixture.Escape(path)}\n").Options.Ensemble.Members!;
         Assert.Equal((3, version), (members.Members.Count, members.Version));
     }
 
@@ -82,7 +83,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     {
         string path = _directory.Combine("zoo.dynamic");
         File.WriteAllText(path, text);
-        Refuses($"{Limits}dynamicConfigFile={path}\n", $"{path}{expected}");
+        Refuses($"{Limits}dynamicConfigFile={ConfigurationFixture.Escape(path)}\n", $"{path}{expected}");
     }
 
     [Fact]
@@ -90,7 +91,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     {
         string committed = _directory.Combine("zoo.cfg.dynamic.100000005");
         File.WriteAllText(committed, "server.1=a:2888:3888\nserver.3=c:2888:3888\n");
-        string lines = $"{Limits}reconfigEnabled=true\ndynamicConfigFile={committed}\n";
+        string lines = $"{Limits}reconfigEnabled=true\ndynamicConfigFile={ConfigurationFixture.Escape(committed)}\n";
         Refuses(lines, "the member list has no server.2");
 
         File.WriteAllText(_directory.Combine("zoo.cfg.dynamic.next"), $"{Three}version=100000007");
@@ -133,7 +134,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
         Assert.Equal(4, Read($"{Limits}{Three}server.4=d:2888:3888\n").Options.Ensemble.Members!.Members.Count);
         string newer = _directory.Combine("zoo.cfg.dynamic.100000006");
         File.WriteAllText(newer, Three);
-        Assert.Equal(3, Read($"{Limits}dynamicConfigFile={newer}\n").Options.Ensemble.Members!.Members.Count);
+        Assert.Equal(3, Read($"{Limits}dynamicConfigFile={ConfigurationFixture.Escape(newer)}\n").Options.Ensemble.Members!.Members.Count);
         File.Delete(kept.Path);
         Assert.Equal(3, Read(Limits + Three).Options.Ensemble.Members!.Members.Count);
     }
@@ -205,7 +206,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     private ServerConfiguration Read(string lines)
     {
         string file = _directory.Combine("zoo.cfg");
-        File.WriteAllText(file, $"dataDir={_directory.Path}\n{lines}");
+        File.WriteAllText(file, $"dataDir={ConfigurationFixture.Escape(_directory.Path)}\n{lines}");
         return ServerConfiguration.Read(file, [], new Hashtable());
     }
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using Coordination.Server.Configuration;
+using Coordination.Server.Tests.Configuration;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
@@ -68,7 +69,8 @@ public sealed class EnsembleKeysTests
         using TempDirectory directory = new("keys-");
         File.WriteAllText(directory.Combine("myid"), "2\n");
         string file = directory.Combine("zoo.cfg");
-        File.WriteAllText(file, $"dataDir={directory.Path}\ninitLimit=10\nsyncLimit=5\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n{lines}\n");
+        string data = ConfigurationFixture.Escape(directory.Path);
+        File.WriteAllText(file, $"dataDir={data}\ninitLimit=10\nsyncLimit=5\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n{lines}\n");
         return ServerConfiguration.Read(file, [], new Hashtable());
     }
 }

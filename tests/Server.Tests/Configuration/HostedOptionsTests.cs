@@ -78,7 +78,8 @@ public sealed class HostedOptionsTests : IDisposable
     public void Server_id_is_read_from_the_myid_file_and_a_conflicting_MyId_option_is_refused()
     {
         CoordinationServerOptions options = Read(Three);
-        Assert.Contains("'myid' is missing", Assert.Throws<DataDirectoryException>(() => Resolve(options)).Message.Replace(_directory.Path + "/", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        string missing = Assert.Throws<DataDirectoryException>(() => Resolve(options)).Message;
+        Assert.Contains($"'{_directory.Combine("myid")}' is missing", missing, StringComparison.Ordinal);
 
         File.WriteAllText(_directory.Combine("myid"), "2\n");
         Resolve(options);

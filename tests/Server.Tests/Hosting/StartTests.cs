@@ -46,6 +46,7 @@ public sealed class StartTests : IDisposable
     [Fact]
     public async Task Symbolic_link_in_place_of_the_lock_file_is_not_followed()
     {
+        PlatformFeatures.RequireSymbolicLinks();
         string target = _directory.Combine("of-somebody-else");
         await File.WriteAllTextAsync(target, "precious", TestContext.Current.CancellationToken);
         string data = _directory.Combine("data");

@@ -14,9 +14,10 @@ public sealed class TlsTests : TlsClientSetup
     [Theory]
     [InlineData(SslProtocols.Tls12, "client.pem")]
     [InlineData(SslProtocols.Tls13, "client.pem")]
-    [InlineData(SslProtocols.Tls13, "client.p12")]
+    [InlineData(SslProtocols.None, "client.p12")]
     public async Task A_client_authenticates_with_its_certificate_and_transfers_large_data(SslProtocols protocol, string file)
     {
+        PlatformFeatures.RequireTlsServer(protocol);
         await using EmbeddedServer server = await StartAsync(protocol);
         WriteClient(file);
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, options => Enable(options, file));

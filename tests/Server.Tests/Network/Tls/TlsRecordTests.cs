@@ -23,10 +23,16 @@ public sealed class TlsRecordTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _tls.DisposeAsync();
-        await _network.DisposeAsync();
+        // A skipped test has not connected.
+        if (_tls is not null)
+        {
+            await _tls.DisposeAsync();
+            await _network.DisposeAsync();
+        }
+
         _socket.Dispose();
-        await _fixture.DisposeAsync();
+        if (_fixture is not null)
+            await _fixture.DisposeAsync();
     }
 
     [Theory]
@@ -107,6 +113,7 @@ public sealed class TlsRecordTests : IAsyncDisposable
 
     private async Task ConnectAsync(bool polls, SslProtocols version)
     {
+        PlatformFeatures.RequireTlsServer(version);
         _fixture = await TlsFixture.StartAsync((options, _) => options.Transport = polls ? TransportKind.Polling : TransportKind.Streams);
         await _socket.ConnectAsync(_fixture.Secure, Cancellation);
         _network = new HeldStream(_socket);

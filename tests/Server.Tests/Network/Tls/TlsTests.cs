@@ -20,6 +20,7 @@ public abstract class TlsTests(bool polls)
     [InlineData(SslProtocols.Tls13)]
     public async Task Client_certificate_provides_an_x509_identity(SslProtocols version)
     {
+        PlatformFeatures.RequireTlsServer(version);
         await using TlsFixture fixture = await StartAsync();
         using X509Certificate2 bob = fixture.Authority.Issue("CN=bob, O=\"Example, Inc.\"", use: TestAuthority.ClientUse);
         using RawClient client = await fixture.DialAsync(bob, protocols: version);
@@ -55,6 +56,7 @@ public abstract class TlsTests(bool polls)
     [InlineData(SslProtocols.Tls13)]
     public async Task Client_without_a_certificate_is_rejected_in_every_TLS_version(SslProtocols version)
     {
+        PlatformFeatures.RequireTlsServer(version);
         await using TlsFixture fixture = await StartAsync();
         Assert.False(await fixture.IsServedAsync(null, version));
     }

@@ -109,14 +109,15 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Theory]
-    [InlineData("short", 0x180)]
-    [InlineData("a secret that is long enough", 0x1A4)]
-    public async Task Short_or_world_readable_secret_prevents_the_start(string text, int mode)
+    [InlineData("short", UnixFileMode.None)]
+    [InlineData("a secret that is long enough", UnixFileMode.GroupRead | UnixFileMode.OtherRead)]
+    public async Task Short_or_world_readable_secret_prevents_the_start(string text, UnixFileMode sharing)
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows() && sharing != UnixFileMode.None, "Windows has no file modes.");
         string file = _directory.Combine("bad.secret");
         File.WriteAllText(file, text);
         if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(file, (UnixFileMode)mode);
+            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | sharing);
         ServerConfigurationException rejection = await Assert.ThrowsAsync<ServerConfigurationException>(
             async () => await StartAsync(options => options.Security.EnsembleSecretFile = file));
         Assert.Contains(file, rejection.Message, StringComparison.Ordinal);

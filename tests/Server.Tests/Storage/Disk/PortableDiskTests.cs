@@ -84,7 +84,7 @@ public sealed class PortableDiskTests : IDisposable
     [Fact]
     public void A_symbolic_link_in_place_of_the_lock_file_is_not_followed()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "Creating a symbolic link needs a privilege on Windows.");
+        PlatformFeatures.RequireSymbolicLinks();
         string target = _directory.Combine("target");
         File.WriteAllText(target, "unchanged");
         File.CreateSymbolicLink(LockFile, target);
