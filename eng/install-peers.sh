@@ -18,6 +18,7 @@ packages=(
     redis-server postgresql etcd-server etcd-client
     chromium nginx zsh
     wine wine64
+    clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 )
 
 missing=()
