@@ -21,10 +21,15 @@ internal static class StandaloneProgram
     /// <summary>Runs the server until a signal or a failure, and returns an <see cref="ExitCode"/>.</summary>
     public static async Task<int> RunAsync(string? file, IReadOnlyList<string> definitions)
     {
+        ServeRequest request = new(file, definitions, Environment.GetEnvironmentVariables());
+#if WINDOWS_SERVICE
+        if (OperatingSystem.IsWindows() && WindowsService.IsCurrentProcess)
+            return await WindowsService.RunAsync(request);
+#endif
         using LineLoggers loggers = new(Console.OpenStandardOutput(), TimeProvider.System);
         try
         {
-            return await ServeAsync(new(file, definitions, Environment.GetEnvironmentVariables()), loggers, CancellationToken.None);
+            return await ServeAsync(request, loggers, CancellationToken.None);
         }
         catch (Exception e)
         {
@@ -44,6 +49,7 @@ internal static class StandaloneProgram
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         await using CancellationTokenRegistration cancel = stop.Register(() => signal.TrySetResult());
 
+        OpenSsl.Require();
         ServerConfiguration configuration = ServerConfiguration.Read(request.File, request.Definitions, request.Variables);
         loggers.Level = configuration.Options.LogLevel;
         ServerLog log = new(loggers.CreateLogger("Coordination.Server"), new MonotonicClock(TimeProvider.System));
