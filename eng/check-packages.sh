@@ -8,8 +8,8 @@ output=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$output"' EXIT
 
-# Runs the README's pack command with another output folder, and skips precompiling the tool to save time.
-dotnet pack -p:ToolCode=Portable --output "$output" --verbosity quiet
+# Runs the README's pack command with another output folder.
+dotnet pack --output "$output" --verbosity quiet
 
 failures=0
 complain() {
@@ -46,6 +46,10 @@ if analyzers != (["analyzers/dotnet/cs/Coordination.Analyzers.dll"] if name == "
     problems.append(f"the analyzers are {analyzers}")
 if 'id="Coordination.Analyzers"' in spec:
     problems.append("the manifest depends on the analyzers as a separate package")
+if "WindowsServices" in spec:
+    problems.append("the manifest depends on the Windows service package")
+if name == "Coordination.Cli" and b'"rollForward": "Major"' not in zipfile.ZipFile(package).read(f"{folder}/{name}.runtimeconfig.json"):
+    problems.append("the tool does not roll forward to a later .NET")
 if f"{folder}/{name}.pdb" not in zipfile.ZipFile(symbols).namelist():
     problems.append("the symbols are missing")
 for problem in problems:
