@@ -27,7 +27,7 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - run: eng/build-site.sh
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: site
           path: artifacts/site
@@ -50,7 +50,7 @@ jobs:
           dotnet-version: 10.0.x
       - run: dotnet test --report-xunit-trx --results-directory artifacts/test-results
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-${{ matrix.os }}
           path: artifacts/test-results

@@ -36,7 +36,7 @@ jobs:
           dotnet-version: 10.0.x
       - if: inputs.full
         # The full suite installs helm and the Kubernetes control plane with it.
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - if: inputs.full
@@ -44,7 +44,7 @@ jobs:
       - if: ${{ !inputs.full }}
         run: .ci/run
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-${{ inputs.full && 'full' || 'gate' }}
           path: artifacts/test-results

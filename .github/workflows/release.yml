@@ -8,17 +8,15 @@ on:
 permissions:
   contents: read
 
+defaults:
+  run:
+    shell: bash
+
 jobs:
-  build:
+  check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    # A Native AOT executable can depend on the glibc version that it was built with, so the build uses the tested system.
-    container: buildpack-deps:bookworm-scm
+    timeout-minutes: 20
     steps:
-      - name: Install the prerequisites
-        run: |
-          apt-get update
-          apt-get install --yes --no-install-recommends libicu72 gcc libc6-dev zlib1g-dev
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
@@ -27,48 +25,94 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - run: eng/audit.sh
-      - name: Build the packages and the server
+
+  programs:
+    needs: check
+    strategy:
+      matrix:
+        include:
+          # A Native AOT executable can depend on the glibc version that it was built with, so Linux builds use the tested system.
+          - { runtime: linux-x64, os: ubuntu-24.04, container: "buildpack-deps:bookworm-scm" }
+          - { runtime: linux-arm64, os: ubuntu-24.04-arm, container: "buildpack-deps:bookworm-scm" }
+          - { runtime: win-x64, os: windows-latest }
+          - { runtime: osx-arm64, os: macos-latest }
+          - { runtime: osx-x64, os: macos-15-intel }
+    runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
+    timeout-minutes: 45
+    steps:
+      - name: Install the prerequisites
+        if: runner.os == 'Linux'
         run: |
-          dotnet pack -p:ToolCode=Native --output artifacts/assets
-          dotnet tool install Coordination.Cli --tool-path artifacts/tool --source artifacts/assets
-          artifacts/tool/coordination --version
-          dotnet publish src/Server --runtime linux-x64 --artifacts-path artifacts/publishing --output artifacts/server
-          artifacts/server/Coordination.Server --version
-          tar -czf "artifacts/assets/coordination-server-${GITHUB_REF_NAME#v}-linux-x64.tar.gz" LICENSE -C artifacts/server Coordination.Server
-          cd artifacts/assets
-          sha256sum -- *nupkg *.tar.gz >SHA256SUMS
-      - uses: actions/upload-artifact@v5
+          apt-get update
+          apt-get install --yes --no-install-recommends libicu72 gcc libc6-dev zlib1g-dev
+      - uses: actions/checkout@v6
         with:
-          name: assets
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: eng/build-assets.sh programs ${{ matrix.runtime }}
+      - if: matrix.runtime == 'linux-x64'
+        run: eng/build-assets.sh packages
+      - uses: actions/upload-artifact@v7
+        with:
+          name: assets-${{ matrix.runtime }}
+          path: artifacts/assets
+          if-no-files-found: error
+          overwrite: true
+
+  images:
+    needs: check
+    strategy:
+      matrix:
+        os: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: eng/build-assets.sh image
+      - if: runner.arch == 'X64'
+        run: eng/build-assets.sh chart
+      - uses: actions/upload-artifact@v7
+        with:
+          name: assets-image-${{ runner.arch }}
           path: artifacts/assets
           if-no-files-found: error
           overwrite: true
 
   gate:
-    needs: build
+    needs: check
     uses: ./.github/workflows/debian.yml
 
   full-suite:
-    needs: build
+    needs: check
     uses: ./.github/workflows/debian.yml
     with:
       full: true
 
   draft:
-    needs: [gate, full-suite]
+    needs: [programs, images, gate, full-suite]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/checkout@v6
         with:
-          name: assets
-          path: assets
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: assets-*
+          merge-multiple: true
+          path: artifacts/assets
+      - run: eng/build-assets.sh checksums
       - name: Create the draft
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          gh release create "$GITHUB_REF_NAME" assets/* --draft --verify-tag --title "Coordination ${GITHUB_REF_NAME#v}" \
+          gh release create "$GITHUB_REF_NAME" artifacts/assets/* --draft --verify-tag --title "Coordination ${GITHUB_REF_NAME#v}" \
             --notes "Read the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md) before you upgrade."

@@ -1,7 +1,7 @@
 # The number of pods: 1, 3, 5 or 7. At the first start they all become voters. Later, only `coordination members` changes the voters.
 replicas: 3
 
-# Build the image from deploy/Dockerfile and push it to your own registry.
+# Load the image of a release or build deploy/Dockerfile, and push it to your own registry.
 image:
   repository: coordination
   # The default is the chart's appVersion.
