@@ -2,13 +2,13 @@
 # Runs every test, with higher counts than the gate and against the Native AOT server and tool. It needs Debian 12 and root.
 #
 #   eng/test-full.sh                              all parts
-#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", or a test project's folder in tests/Slow
+#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", "swedish", or a test project's folder in tests/Slow
 #
 # The last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-mapfile -t parts < <(echo fast; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
+mapfile -t parts < <(echo fast; echo swedish; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
 [ $# -gt 0 ] || set -- "${parts[@]}"
 for part in "$@"; do
     if ! printf '%s\n' "${parts[@]}" | grep --quiet --fixed-strings --line-regexp -- "$part"; then
@@ -38,7 +38,24 @@ prepare_slow_suite() {
         Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
 }
 
-if [ "$*" != fast ]; then
+# Runs the fast suite as the user nobody, who must be able to read the checkout. Swedish has its own minus sign, decimal comma and sort order.
+run_in_swedish() {
+    local home project status=0
+    dotnet build || return
+    home=$(mktemp -d)
+    chown nobody "$home"
+    for project in tests/*.Tests; do
+        setpriv --reuid=nobody --regid=nogroup --clear-groups \
+            env -u LC_ALL -u LC_MESSAGES HOME="$home" TMPDIR="$home" LANG=sv_SE.UTF-8 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=false \
+            timeout --kill-after=30 40m dotnet "$project/bin/Debug/net10.0/Coordination.${project#tests/}.dll" --culture sv-SE --no-progress \
+            --report-xunit-trx --report-xunit-trx-filename "swedish-${project#tests/}.trx" --results-directory "$home" || status=1
+    done
+    cp "$home"/*.trx "$results" || status=1
+    rm -rf "$home"
+    return "$status"
+}
+
+if printf '%s\n' "$@" | grep --invert-match --line-regexp -e fast -e swedish >/dev/null; then
     step "prepare the slow suite" prepare_slow_suite
     [ "$broken" -eq 0 ] || finish
     export COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
@@ -48,6 +65,11 @@ fi
 for part in "$@"; do
     if [ "$part" = fast ]; then
         step fast run_tests
+    elif [ "$part" = swedish ]; then
+        step swedish run_in_swedish
+    elif [ "$part" = Platform.Tests ]; then
+        step "build the arm64 and Windows servers" eng/build-platforms.sh
+        step "$part" run_tests --no-build --project "tests/Slow/$part"
     elif [ "$part" = Cli.Slow.Tests ]; then
         step "install the ReadyToRun tool" install_tool ReadyToRun
         step "install the native tool" install_tool Native

@@ -84,7 +84,7 @@ public sealed class MemberProcess : IAsyncDisposable
         string[] command =
         [
             .. _options.Network?.CommandPrefixOf(Id) ?? [],
-            .. ServerProgram.CommandFor(Kind, ConfigurationFile, _options.SystemProperties, standalone: false),
+            .. ServerProgram.CommandFor(Kind, ConfigurationFile, _options.SystemProperties, standalone: false, _options.Command),
         ];
         _process = RunningProcess.Start(command[0], command[1..], process);
         _running.TrySetResult();

@@ -31,6 +31,9 @@ public sealed record ProcessEnsembleOptions
     /// <summary>The implementation of each member. Server IDs start at 1.</summary>
     public IReadOnlyList<MemberKind> Kinds { get; init; } = [MemberKind.Current, MemberKind.Current, MemberKind.Current];
 
+    /// <summary>The command of the <see cref="MemberKind.Current"/> members, or null for <see cref="ServerProgram.Command"/>.</summary>
+    public IReadOnlyList<string>? Command { get; init; }
+
     public IReadOnlySet<long> Observers { get; init; } = new HashSet<long>();
 
     /// <summary>

@@ -30,7 +30,8 @@ public static class ServerProgram
     }
 
     /// <summary>Returns the command that starts a server with a <c>zoo.cfg</c>. Skips the test if that server is not installed.</summary>
-    internal static string[] CommandFor(MemberKind kind, string file, IReadOnlyDictionary<string, string> properties, bool standalone)
+    internal static string[] CommandFor(
+        MemberKind kind, string file, IReadOnlyDictionary<string, string> properties, bool standalone, IReadOnlyList<string>? current = null)
     {
         Dictionary<string, string> all = new(StringComparer.Ordinal)
         {
@@ -46,7 +47,7 @@ public static class ServerProgram
         IEnumerable<string> defines = all.Select(static pair => $"-D{pair.Key}={pair.Value}");
 
         if (kind == MemberKind.Current)
-            return [.. Command, file, .. defines];
+            return [.. current ?? Command, file, .. defines];
         if (kind != MemberKind.Apache)
             return [.. ReleasedCommand(VersionOf(kind)), file, .. defines];
 

@@ -50,6 +50,12 @@ public sealed class WinePrefix : IAsyncDisposable
             Timeout = Hang.Limit,
         };
         await ProcessRunner.CheckAsync(Peers.Wine, ["reg", "add", @"HKCU\Software\Wine", "/v", "Version", "/d", "win10", "/f"], setup);
+
+        // Services inherit the environment that Wine started with, so start it again with mscoree.
+        await ProcessRunner.CheckAsync(Peers.WineServer, ["--kill"], setup);
+        await _server.DisposeAsync();
+        _server = RunningProcess.Start(Peers.WineServer, ["--foreground", "--persistent"], new() { Environment = _environment });
+        await RunAsync("cmd", "/c", "ver");
     }
 
     /// <summary>Starts an application, optionally through another command such as strace.</summary>
@@ -58,6 +64,9 @@ public sealed class WinePrefix : IAsyncDisposable
         string[] command = [.. wrapper, Peers.Wine, WindowsPath(Executable(application)), .. arguments];
         return RunningProcess.Start(command[0], command[1..], new() { Environment = _environment });
     }
+
+    /// <summary>Runs one of Wine's own programs, such as <c>sc</c>, and returns its output.</summary>
+    public Task<string> RunAsync(params string[] command) => ProcessRunner.CheckAsync(Peers.Wine, command, new() { Environment = _environment });
 
     public async ValueTask DisposeAsync()
     {
