@@ -90,6 +90,7 @@
     - href: internals/sdk.md
     - href: internals/storage.md
     - href: internals/server-limits.md
+    - href: internals/tool.md
     - href: internals/protocol.md
     - href: internals/simulation.md
     - href: internals/testing.md

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Compatibility.Tests.Differential;
 
 /// <summary>
-/// A request to which Coordination deliberately responds differently from Apache. docs/reference/compatibility.md gives the reason under
-/// the request's name.
+/// A request to which Coordination deliberately responds differently from Apache. docs/internals/protocol.md lists these requests
+/// with their reasons.
 /// </summary>
 /// <param name="Holds">Returns whether Apache's and Coordination's responses differ in the expected way.</param>
 internal sealed record AcceptedDifference(string Request, Func<MaskedResponse, MaskedResponse, bool> Holds)

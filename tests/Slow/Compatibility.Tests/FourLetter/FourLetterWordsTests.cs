@@ -22,7 +22,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     }
 
     /// <summary>
-    /// Coordination does not count four-letter commands as packets (docs/reference/compatibility.md), so the packet counts are masked.
+    /// Coordination does not count four-letter commands as packets (docs/internals/protocol.md), so the packet counts are masked.
     /// </summary>
     [Fact]
     public async Task Srvr_and_stat_return_the_same_lines_as_Apache()

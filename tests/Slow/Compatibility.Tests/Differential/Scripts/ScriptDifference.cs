@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Compatibility.Tests.Differential.Scripts;
 
 /// <summary>
-/// A difference between Apache and Coordination that any script step may show. docs/reference/compatibility.md gives the reason.
+/// A difference between Apache and Coordination that any script step may show. docs/internals/protocol.md gives the reason.
 /// </summary>
 /// <param name="Holds">Given the request, Apache's error code and Coordination's, returns whether this difference applies.</param>
 internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCode, ErrorCode, bool> Holds)
