@@ -102,6 +102,7 @@ ensemble() {
     bench catchup --markdown
     bench etcd --markdown
     bench capacity --markdown
+    bench fleet --sessions 3000 9000 --markdown
 }
 
 clients() {
