@@ -9,7 +9,7 @@
 #
 # Results and logs go to artifacts/wine/results, and a later run continues from them. Delete that folder to start again.
 # WINE_RETRY=1 repeats what did not pass. WINE_SECONDS sets the time limit (default 60). Exit code 0 only if everything chosen passed.
-# Wine 8 cannot create keys, so tests that issue certificates fail.
+# Wine 8 cannot create keys, so tests that issue certificates fail with 0x80090029.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -20,7 +20,7 @@ packages=${NUGET_PACKAGES:-$HOME/.nuget/packages}
 version=$(dotnet msbuild tests/Slow/Platform.Tests -getProperty:BundledNETCoreAppPackageVersion)
 # The prefix links to the root directory, so it stays outside the repository, which some tests search.
 export WINEPREFIX=${XDG_CACHE_HOME:-$HOME/.cache}/coordination-wine
-export WINESERVER=/usr/lib/wine/wineserver64 WINEDEBUG=-all WINEDLLOVERRIDES='mshtml,winemenubuilder.exe='
+export WINESERVER=/usr/lib/wine/wineserver64 WINEDEBUG=-all WINEDLLOVERRIDES='mshtml,winemenubuilder.exe,winedbg.exe='
 export DOTNET_EnableWriteXorExecute=0 DOTNET_CLI_TELEMETRY_OPTOUT=1 NO_COLOR=1
 unset DISPLAY
 
@@ -54,7 +54,7 @@ run() {
       </dev/null >"$file.log" 2>&1 || code=$?
     case $code in
       0) result=passed ;;
-      2) result=failed ;;
+      2) if grep -aq '^Test run summary' "$file.log"; then result=failed; else result=crashed; fi ;;
       8) if grep -aq '^skipped ' "$file.log"; then result=skipped; else result=not-found; fi ;;
       137) result=timed-out ;;
       *) result=crashed ;;

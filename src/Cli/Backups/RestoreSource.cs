@@ -43,7 +43,8 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
         return new RestoreSource(path, storage);
     }
 
-    public static bool HasLog(StorageOptions storage) => Directory.EnumerateFiles(storage.LogFiles, "log.*").Any();
+    public static bool HasLog(StorageOptions storage) =>
+        new DirectoryInfo(storage.LogFiles).EnumerateFiles().Any(static file => file.Name.StartsWith("log.", StringComparison.Ordinal));
 
     /// <summary>Creates storage options from a dataDir and a dataLogDir. Either path may end with the <c>version-2</c> subfolder.</summary>
     public static StorageOptions StorageOf(string dataDirectory, string? logDirectory)

@@ -50,7 +50,7 @@ public sealed class ServeTests
         Assert.Contains((await tool.SucceedAsync("dump", "my data", "--json")).Lines, static line =>
             JsonSerializer.Deserialize<JsonElement>(line).TryGetProperty("path", out JsonElement path) && path.GetString() == "/a\u202eb");
 
-        foreach (string snapshot in Directory.GetFiles(Path.Combine(data, "version-2"), "snapshot.*"))
+        foreach (string snapshot in Directory.GetFiles(Path.Combine(data, "version-2"), "snapshot*"))
             await File.WriteAllTextAsync(snapshot, "damaged", TestContext.Current.CancellationToken);
         (await tool.RunAsync("verify", "my data")).Expect(ExitCodes.DataRefused, "damaged");
     }

@@ -122,7 +122,11 @@ public sealed class WholeChangeTests : HostFixture
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default)));
 
-        Assert.Empty(Log.Problems());
+        // Windows refuses to replace a file that is being read. The provider retries such a write.
+        if (OperatingSystem.IsWindows())
+            Assert.All(Log.GetSnapshot(), static record => Assert.True(record.Exception is IOException or UnauthorizedAccessException));
+        else
+            Assert.Empty(Log.Problems());
         Assert.Equal([Fallback], Directory.GetFiles(Server.DataDirectory, "fallback*"));
     }
 

@@ -50,7 +50,10 @@ public sealed class OfflineToolsTests : IDisposable
     {
         Result result = await RunAsync("plain", "verify", Damaged);
         Assert.Equal(ExitCode.DataRefused, result.Code);
-        Assert.Contains($"{Path.Combine("version-2", "log.1")} state damaged offset 512 reason", result.Lines[1], StringComparison.Ordinal);
+
+        // A value with backslashes is quoted and escaped.
+        string file = OperatingSystem.IsWindows() ? @"version-2\\log.1""" : "version-2/log.1";
+        Assert.Contains($"{file} state damaged offset 512 reason", result.Lines[1], StringComparison.Ordinal);
         Assert.Contains("Restore the file from a backup", result.Lines[2], StringComparison.Ordinal);
     }
 

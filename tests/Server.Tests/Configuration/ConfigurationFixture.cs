@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Configuration;
 
-/// <summary>A directory with configuration files. <c>{home}</c> in a text is replaced by the directory's path, with forward slashes.</summary>
+/// <summary>A directory with configuration files. In a text, <c>{home}</c> is its path with forward slashes, and <c>{url}</c> its URL.</summary>
 internal sealed class ConfigurationFixture : IDisposable
 {
     public const string Members = "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888\n";
@@ -15,7 +15,9 @@ internal sealed class ConfigurationFixture : IDisposable
     /// <summary>Doubles the backslashes of a Windows path, as <c>zoo.cfg</c> requires.</summary>
     public static string Escape(string path) => path.Replace(@"\", @"\\", StringComparison.Ordinal);
 
-    public string Expand(string text) => text.Replace("{home}", _home.Path.Replace('\\', '/'), StringComparison.Ordinal);
+    public string Expand(string text) => text
+        .Replace("{home}", _home.Path.Replace('\\', '/'), StringComparison.Ordinal)
+        .Replace("{url}", new Uri(_home.Path).AbsoluteUri, StringComparison.Ordinal);
 
     public string Write(string name, string text, Func<string, byte[]>? save = null)
     {

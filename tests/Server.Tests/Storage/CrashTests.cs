@@ -79,7 +79,7 @@ public sealed class CrashTests
         {
             SimulatedDisk disk = new() { FailWriteAt = failAt };
             Workload workload = new(disk);
-            Assert.Equal(28, Assert.Throws<DiskException>(workload.Run).Errno);
+            Assert.True(Assert.Throws<DiskException>(workload.Run).IsDiskFull);
             if (workload.Engine is { } engine && workload.Attempted > workload.Acknowledged)
                 Assert.Throws<InvalidOperationException>(() => engine.AppendAndFlush(Entries.Batch(workload.Attempted + 1, 1)));
             for (int round = 0; round < 4; round++)

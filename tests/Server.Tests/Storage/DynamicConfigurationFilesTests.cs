@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Storage;
 
 public sealed class DynamicConfigurationFilesTests
 {
-    private const string Static = "/etc/zk/zoo.cfg";
+    private static readonly string Static = Path.GetFullPath("/etc/zk/zoo.cfg").Replace('\\', '/');
     private const string Members = "server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=b:2888:3888:observer;0.0.0.0:2181";
 
     private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.9, 0.1];
@@ -53,7 +53,7 @@ public sealed class DynamicConfigurationFilesTests
         files.SaveCommitted(second, dropsClientPort: true);
         Assert.Null(files.ReadNext());
         Assert.Equal(Members, Text(disk, Static + ".dynamic.1f"));
-        Assert.Equal("tickTime=2000\ndynamicConfigFile=/etc/zk/zoo.cfg.dynamic.1f\n", Text(disk, Static));
+        Assert.Equal($"tickTime=2000\ndynamicConfigFile={Static}.dynamic.1f\n", Text(disk, Static));
         Assert.Equal(0x1f, files.ReadCommitted(Static + ".dynamic.1f").Version);
     }
 

@@ -254,7 +254,7 @@ internal sealed class SimulatedDisk : IDisk
             file.Write(isFull ? bytes[..(bytes.Length / 2)] : bytes, (int)offset);
             disk.Count();
             if (isFull)
-                throw new DiskException("pwrite", path, 28, "No space left on device");
+                throw DiskFaults.Full("pwrite", path);
         }
 
         public void SetLength(long length)

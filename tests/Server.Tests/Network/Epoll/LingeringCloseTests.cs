@@ -8,13 +8,15 @@ namespace Coordination.Server.Tests.Network;
 
 public sealed class LingeringCloseTests : IDisposable
 {
-    private readonly PollingThread _thread = new(new MonotonicClock(TimeProvider.System));
+    private readonly PollingThread _thread;
     private readonly LingeringClose _lingeringClose;
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = (int)Hang.Limit.TotalMilliseconds };
 
     public LingeringCloseTests()
     {
+        LinuxOnly.Require();
+        _thread = new PollingThread(new MonotonicClock(TimeProvider.System));
         _lingeringClose = new LingeringClose(_thread, timeout: 2 * (int)Hang.Limit.TotalMilliseconds);
         _thread.Attach((_, key) => _lingeringClose.Ready(key), static _ => { });
         _thread.Start(static () => false, static () => { });

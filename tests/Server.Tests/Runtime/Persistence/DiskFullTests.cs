@@ -181,7 +181,7 @@ public sealed class DiskFullTests : IDisposable
         disk.Calling = (name, path) =>
         {
             if (name == call && Path.GetFileName(path).StartsWith("tmp-snapshot.", StringComparison.Ordinal))
-                throw new DiskException(name, path, 28, "No space left on device");
+                throw DiskFaults.Full(name, path);
         };
         await WriteUntilAsync("411 ");
         await Eventually.HoldsAsync(
@@ -225,7 +225,7 @@ public sealed class DiskFullTests : IDisposable
         return await client.ReadFrameAsync() is not null;
     }
 
-    private string[] Snapshots() => Directory.GetFiles(_directory.Path, "snapshot.*", SearchOption.AllDirectories);
+    private string[] Snapshots() => Directory.GetFiles(_directory.Path, "snapshot*", SearchOption.AllDirectories);
 
     private static async Task<ErrorCode> SetAsync(RawClient client, int number) =>
         (await client.CallAsync(OpCode.SetData, new SetDataRequest("/a", Value(number), -1))).Header.Error;

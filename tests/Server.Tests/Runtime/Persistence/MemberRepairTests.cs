@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Hosting;
 
 public sealed class MemberRepairTests
 {
-    private const string Log = "/data/version-2/log.300000001";
+    private static readonly string Log = Path.Combine("/data", "version-2", "log.300000001");
     private const string Quarantined = "/data/quarantine/1/version-2/log.300000001";
 
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };

@@ -69,7 +69,7 @@ public sealed class RenamedSnapshotTests : IDisposable
             return;
         }
 
-        foreach (string log in Directory.GetFiles(versions, "log.*"))
+        foreach (string log in Directory.GetFiles(versions, "log*"))
             File.Delete(log);
         DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(
             () => TestServer.StartAsync(TestServer.Options(_directory.Path)));

@@ -172,7 +172,7 @@ public sealed class SkippedDamageTests
 
     private static Zxid Id(int counter) => Zxid.Create(3, (uint)counter);
 
-    private static string LogOf(int counter) => $"{Files}/{DataFileName.Log(Id(((counter - 1) / 20 * 20) + 1))}";
+    private static string LogOf(int counter) => Path.Combine(Options.LogFiles, DataFileName.Log(Id(((counter - 1) / 20 * 20) + 1)));
 
     private static SortedDictionary<string, byte[]> History(SimulatedDisk disk, string directory) => new(
         disk.List(directory).Select(static file => file.Name)

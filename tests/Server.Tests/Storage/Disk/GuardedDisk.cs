@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Storage;
 internal sealed class GuardedDisk(IDisk disk, Predicate<string> isReadOnly) : IDisk
 {
     public IDiskFile Open(string path, DiskOpenMode mode) =>
-        mode == DiskOpenMode.Read || !isReadOnly(path) ? disk.Open(path, mode) : throw new DiskException("open", path, 13, "Permission denied");
+        mode == DiskOpenMode.Read || !isReadOnly(path) ? disk.Open(path, mode) : throw DiskFaults.Denied("open", path);
 
     public bool Exists(string path) => disk.Exists(path);
 

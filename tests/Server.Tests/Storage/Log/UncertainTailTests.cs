@@ -105,12 +105,12 @@ public sealed class UncertainTailTests
         }
 
         // The end of the first log is readable but not durable.
-        const string oldest = "/data/version-2/log.1";
+        string oldest = Path.Combine(Options.LogFiles, "log.1");
         byte[] whole = disk.Get(oldest);
         disk.Put(oldest, whole[..1000]);
         using (IDiskFile file = disk.Open(oldest, DiskOpenMode.ReadWrite))
             file.Write(whole.AsSpan(1000), 1000);
-        string[] older = [oldest, "/data/version-2/log.6"];
+        string[] older = [oldest, Path.Combine(Options.LogFiles, "log.6")];
 
         int before = disk.Syncs;
         using (StorageEngine engine = StorageEngine.Open(new GuardedDisk(disk, older.Contains), Options))
@@ -129,7 +129,7 @@ public sealed class UncertainTailTests
             Assert.Throws<DiskSyncException>(() => StorageEngine.Open(new GuardedDisk(failing, older.Contains), Options));
         }
 
-        string newest = "/data/version-2/log.b";
+        string newest = Path.Combine(Options.LogFiles, "log.b");
         DiskException denied = Assert.Throws<DiskException>(() => StorageEngine.Open(new GuardedDisk(disk.Copy(), path => path == newest), Options));
         Assert.Contains(newest, denied.Message, StringComparison.Ordinal);
     }
