@@ -18,8 +18,8 @@ internal static class Buckets
     public static string NameOf(int bucket) => bucket switch
     {
         All => "all",
-        < PerKind => $"key-{bucket}",
-        _ => $"tag-{bucket - PerKind}",
+        < PerKind => Invariant($"key-{bucket}"),
+        _ => Invariant($"tag-{bucket - PerKind}"),
     };
 
     /// <summary>Returns the bucket number for a znode name, or null if the name is not that of a bucket.</summary>

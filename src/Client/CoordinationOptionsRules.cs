@@ -24,7 +24,7 @@ internal static class CoordinationOptionsRules
             yield return $"{nameof(options.OperationTimeout)} must be positive and at most 1 day{AsDuration}, but is "
                 + $"{DurationText.Of(options.OperationTimeout)}.";
         if (options.MaxSendAttempts is < 1 or > SendAttemptsLimit)
-            yield return $"{nameof(options.MaxSendAttempts)} must be between 1 and {SendAttemptsLimit}, but is {options.MaxSendAttempts}.";
+            yield return Invariant($"{nameof(options.MaxSendAttempts)} must be between 1 and {SendAttemptsLimit}, but is {options.MaxSendAttempts}.");
         if (options.LostSafetyMargin < TimeSpan.Zero)
             yield return $"{nameof(options.LostSafetyMargin)} must not be negative.";
         else if (options.LostSafetyMargin > TimeSpan.FromSeconds(1) && options.LostSafetyMargin > options.SessionTimeout / 3)

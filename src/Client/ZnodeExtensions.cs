@@ -126,7 +126,8 @@ public static class ZnodeExtensions
             catch (OutcomeUnknownException e)
             {
                 if (attempt == MaxAttempts)
-                    throw new ConnectionUnavailableException($"Cannot read {path} because the connection was lost {attempt} times.", path, e);
+                    throw new ConnectionUnavailableException(
+                        Invariant($"Cannot read {path} because the connection was lost {attempt} times."), path, e);
             }
             catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
             {

@@ -120,7 +120,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
         int number = 1;
         while (true)
         {
-            ZnodePath key = path / (number == 1 ? name : $"{name}-{number}");
+            ZnodePath key = path / (number == 1 ? name : Invariant($"{name}-{number}"));
             try
             {
                 await client.CreateAsync(key, data, Parents);

@@ -31,6 +31,6 @@ internal sealed class Acquirer(
     private async ValueTask<IDistributedSynchronizationHandle> AcquireOrThrowAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         await attempt(timeout, cancellationToken).ConfigureAwait(false)
             ?? throw new TimeoutException(
-                $"Timed out after {(long)timeout.TotalMilliseconds} ms waiting for the {kind} '{name}'. "
+                Invariant($"Timed out after {(long)timeout.TotalMilliseconds} ms waiting for the {kind} '{name}'. ")
                 + "Another caller holds it or is ahead in the queue. Increase the timeout, or try again later.");
 }

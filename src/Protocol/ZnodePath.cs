@@ -110,15 +110,15 @@ public readonly record struct ZnodePath : ISpanParsable<ZnodePath>, IComparable<
             if (i < path.Length && path[i] != '/')
             {
                 if (IsForbidden(path[i]))
-                    return $"the character U+{(int)path[i]:X4} at position {i} is not allowed";
+                    return Invariant($"the character U+{(int)path[i]:X4} at position {i} is not allowed");
                 continue;
             }
 
             ReadOnlySpan<char> element = path.AsSpan(elementStart, i - elementStart);
             if (element.IsEmpty)
-                return $"it has an empty segment at position {elementStart}";
+                return Invariant($"it has an empty segment at position {elementStart}");
             if (element is "." or "..")
-                return $"it has the relative segment '{element}' at position {elementStart}";
+                return Invariant($"it has the relative segment '{element}' at position {elementStart}");
             elementStart = i + 1;
         }
 

@@ -30,7 +30,7 @@ internal sealed class AppListCommand() : CliCommand("list", "List the applicatio
     private static string?[] ToCells(Row row) =>
     [
         row.Name, row.Root, string.Join(", ", row.Identities), string.Join(", ", row.Services),
-        row.MaxZnodes is { } count ? $"{count:N0}" : "-", row.MaxBytes is { } bytes ? Formats.Bytes(bytes) : "-",
+        row.MaxZnodes is { } count ? Invariant($"{count:N0}") : "-", row.MaxBytes is { } bytes ? Formats.Bytes(bytes) : "-",
     ];
 
     private sealed record Row(string Name, string Root, string[] Identities, IReadOnlyList<string> Services, long? MaxZnodes, long? MaxBytes);

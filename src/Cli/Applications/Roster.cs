@@ -36,7 +36,7 @@ internal sealed record Roster(IReadOnlyList<RegisteredApplication> Applications,
     {
         string identity = Identity.OfName(name);
         for (int generation = 2; Retired.Contains(identity, StringComparer.Ordinal); generation++)
-            identity = Identity.OfName($"{name}~{generation}");
+            identity = Identity.OfName(Invariant($"{name}~{generation}"));
         return identity;
     }
 

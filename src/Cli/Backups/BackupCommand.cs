@@ -80,7 +80,7 @@ internal sealed class BackupCommand : CliCommand
 
         // Add a prefix instead of a suffix, because the file extension determines the compression format.
         string kept = Enumerable.Range(1, int.MaxValue)
-            .Select(number => Path.Combine(Path.GetDirectoryName(path)!, $"kept-{number}-{Path.GetFileName(path)}"))
+            .Select(number => Path.Combine(Path.GetDirectoryName(path)!, Invariant($"kept-{number}-{Path.GetFileName(path)}")))
             .First(static candidate => !Path.Exists(candidate));
         File.Move(path, kept);
         call.Output.Warning(
@@ -181,7 +181,8 @@ internal sealed class BackupCommand : CliCommand
             // The response has no readable message, so report only the status code.
         }
 
-        string reason = $"{server.Authority}: {(string.IsNullOrEmpty(error) ? $"HTTP status {(int)response.StatusCode}" : error.TrimEnd('.'))}.";
+        string reason =
+            $"{server.Authority}: {(string.IsNullOrEmpty(error) ? Invariant($"HTTP status {(int)response.StatusCode}") : error.TrimEnd('.'))}.";
         return response.StatusCode switch
         {
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden =>

@@ -227,7 +227,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
             },
             [
                 $"{action} into {string.Join(", ", directories)}: {Formats.Count(state.Tree.Count, "znode")}, without sessions and ephemeral znodes.",
-                $"The history continues at zxid {state.LastZxid} (epoch {state.LastZxid.Epoch}), as ensemble {identity}.",
+                Invariant($"The history continues at zxid {state.LastZxid} (epoch {state.LastZxid.Epoch}), as ensemble {identity}."),
                 $"After the start, no session opens for {Formats.Duration(hold)} or for maxSessionTimeout, whichever is longer.",
                 "Once every client of the old ensemble has stopped, 'coordination end-hold' ends that wait.",
                 $"An ensemble's first election needs the member that was restored first{(point is null ? "" : $" ({directories[0]})")}, which must be a voter.",

@@ -51,7 +51,7 @@ internal static class OldEnsemble
 
         using ProgressLine progress = call.Output.Progress("Checking that the old ensemble is stopped");
         bool[] responses = await Task.WhenAll(addresses.Select(address => AcceptsAsync(address, cancellationToken)));
-        string[] names = [.. addresses.Select(static address => $"{address.Host}:{address.Port}")];
+        string[] names = [.. addresses.Select(static address => Invariant($"{address.Host}:{address.Port}"))];
         return responses.Contains(true)
             ? throw new CliException(ExitCodes.Conflict, $"A server is running at {string.Join(", ", names.Where((_, i) => responses[i]))}. {Advice}")
             : names;

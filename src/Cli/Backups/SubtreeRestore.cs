@@ -163,8 +163,8 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
                 Kept = plan.Kept.Select(static kept => kept.Value),
                 SkippedEphemeral = plan.Ephemeral,
             },
-            $"{(isDryRun ? "Would restore" : "Restored")} {path} as of {past.Point}: {created:N0} created, {overwritten:N0} overwritten, "
-            + $"{plan.Unchanged:N0} unchanged, {plan.Kept.Count:N0} kept, {plan.Ephemeral:N0} ephemeral skipped.");
+            Invariant($"{(isDryRun ? "Would restore" : "Restored")} {path} as of {past.Point}: {created:N0} created, {overwritten:N0} overwritten, ")
+            + Invariant($"{plan.Unchanged:N0} unchanged, {plan.Kept.Count:N0} kept, {plan.Ephemeral:N0} ephemeral skipped."));
 
         if (plan.Kept.Count > 0)
         {

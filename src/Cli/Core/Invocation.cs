@@ -55,7 +55,7 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
         }
 
         if (names.Count > MaxPathDepth)
-            throw CliException.Usage($"The path is deeper than the limit of {MaxPathDepth:N0} levels.");
+            throw CliException.Usage(Invariant($"The path is deeper than the limit of {MaxPathDepth:N0} levels."));
 
         string path = "/" + string.Join('/', names);
         return ZnodePath.Violation(path) is { } reason

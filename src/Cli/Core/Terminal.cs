@@ -80,7 +80,7 @@ internal class Terminal
                 return Encoding.UTF8.GetString([.. line]).TrimEnd('\r');
             line.Add(next[0]);
             if (line.Count > MaxAnswerLength)
-                throw CliException.Usage($"The answer is longer than the limit of {MaxAnswerLength:N0} bytes.");
+                throw CliException.Usage(Invariant($"The answer is longer than the limit of {MaxAnswerLength:N0} bytes."));
         }
 
         return line.Count > 0 ? Encoding.UTF8.GetString([.. line]) : null;

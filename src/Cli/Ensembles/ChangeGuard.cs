@@ -57,7 +57,7 @@ internal static class ChangeGuard
         if (spare < Math.Clamp(spareBefore, 0, 1))
         {
             throw RejectionError(
-                $"Afterwards, {after.Length - missing.Length} of {Formats.Count(after.Length, "voter")} would be running, "
+                Invariant($"Afterwards, {after.Length - missing.Length} of {Formats.Count(after.Length, "voter")} would be running, ")
                 + (spare < 0 ? "which is not a quorum. " : "so the next failure would stop the ensemble. ")
                 + (missing.Length > 0
                     ? $"First start or remove the voters that are not known to follow the leader: {string.Join(", ", missing)}."
@@ -80,11 +80,11 @@ internal static class ChangeGuard
                 // A server reports every member's election address and, since 0.3.0, its own quorum port.
                 (string key, string listed) = server.Id == member.Id && server.Diagnostics.ContainsKey("own_address")
                     ? ("own_address", $"{member.Addresses[0]}")
-                    : ($"member.{member.Id}", $"{member.Addresses[0].Election}");
+                    : (Invariant($"member.{member.Id}"), $"{member.Addresses[0].Election}");
                 if (server.Diagnostics.GetValueOrDefault(key) is { } used && used != listed)
                 {
                     throw RejectionError(
-                        $"Server {server.Address} has member {member.Id} at {used}, and the change would overwrite that with {listed}. "
+                        Invariant($"Server {server.Address} has member {member.Id} at {used}, and the change would overwrite that with {listed}. ")
                         + "First give all members the same addresses in their files, and restart them with Coordination 0.3.0 or later.");
                 }
             }
@@ -121,13 +121,13 @@ internal static class ChangeGuard
         // election. A failed probe counts only if this machine can reach another voter's election port.
         if (!await AcceptsAsync(joining, cancellationToken) && await AnyAcceptsAsync(voters, cancellationToken))
         {
-            return $"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. "
+            return Invariant($"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. ")
                 + "Check the address, and start the server first.";
         }
 
         return await IsRunningAsync(joining, status, cancellationToken)
             ? null
-            : $"Server {joining.Id} is not known to follow the leader. Start it with a member list that has the current members and itself, "
+            : Invariant($"Server {joining.Id} is not known to follow the leader. Start it with a member list that has the current members and itself, ")
                 + "and name all servers in --server.";
     }
 
@@ -142,7 +142,7 @@ internal static class ChangeGuard
         EnsembleServer[] own = [.. status.Servers.Where(server => server.Id == member.Id || addresses.Contains(server.Address, StringComparer.Ordinal))];
         return inSync is null && own.Length == 0
             ? await AcceptsAsync(member, cancellationToken)
-            : inSync?.Contains($"{member.Id}", StringComparer.Ordinal) == true || Array.Exists(own, SplitCheck.IsServingMember);
+            : inSync?.Contains(Invariant($"{member.Id}"), StringComparer.Ordinal) == true || Array.Exists(own, SplitCheck.IsServingMember);
     }
 
     private static string? ClientAddressOf(QuorumMember member, bool tls) =>

@@ -68,12 +68,12 @@ internal static class EnsembleChecks
 
         if (status.Leader is { } leader && ServerChecks.Metric(leader, "synced_followers") is { } synced && synced < voters.Length - 1)
         {
-            yield return new(Severity.Warning, "followers", $"The leader has {synced} of {voters.Length - 1} voting followers up to date.",
+            yield return new(Severity.Warning, "followers", Invariant($"The leader has {synced} of {voters.Length - 1} voting followers up to date."),
                 "Bring the others back before you restart any member.");
         }
 
         foreach (QuorumMember member in StatusCommand.NotAsked(status))
-            yield return new(Severity.Note, "skipped", $"Member {member.Id} on {member.Addresses[0].Host} was not checked.",
+            yield return new(Severity.Note, "skipped", Invariant($"Member {member.Id} on {member.Addresses[0].Host} was not checked."),
                 "Add its client address to --server.");
     }
 }

@@ -56,7 +56,7 @@ internal sealed class AddMemberCommand : CliCommand
         QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
         if (joining.Equals(current.Find(joining.Id)))
         {
-            call.Output.Note($"Member {joining.Id} is already in the ensemble.");
+            call.Output.Note(Invariant($"Member {joining.Id} is already in the ensemble."));
             Membership.Show(call, current);
             return ExitCodes.Success;
         }
@@ -65,20 +65,21 @@ internal sealed class AddMemberCommand : CliCommand
         QuorumMember? existing = current.Find(joining.Id);
         if (existing is not null && !call.Get(_replace))
             throw new CliException(
-                ExitCodes.Conflict, $"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace.");
+                ExitCodes.Conflict, Invariant($"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace."));
         if (Array.Find(others, other => Listeners(other).Intersect(Listeners(joining)).Any()) is { } clash)
-            throw new CliException(ExitCodes.Conflict, $"Member {clash.Id} already uses one of these addresses: {clash}.");
+            throw new CliException(ExitCodes.Conflict, Invariant($"Member {clash.Id} already uses one of these addresses: {clash}."));
         if (joining is { ClientAddress: null, SecureClientAddress: null } && current.Members.All(static member => member.ClientAddress is not null))
             throw CliException.Usage("The other members list a client port, so this one needs one too. Pass --client-port.");
         if (existing is null && joining.SecureClientAddress is null && others.All(static member => member.SecureClientAddress is not null))
             throw CliException.Usage("The other members list a TLS port, so this one needs one too. Pass --tls-port.");
 
         await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
-        call.Output.Note($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader.");
+        call.Output.Note(Invariant($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader."));
         if (existing is not null && (existing.ClientAddress, existing.SecureClientAddress) != (joining.ClientAddress, joining.SecureClientAddress))
-            call.Output.Warning($"If member {joining.Id} is a Coordination server, it keeps its current client ports until you restart it.");
+            call.Output.Warning(
+                Invariant($"If member {joining.Id} is a Coordination server, it keeps its current client ports until you restart it."));
         if (joining.ClientAddress is { } plain && ClientSettings.UsesTls(await call.Connection.GetSettingsAsync(cancellationToken)))
-            call.Output.Warning($"Member {joining.Id} accepts clients without TLS on port {plain.Port} from its next start.");
+            call.Output.Warning(Invariant($"Member {joining.Id} accepts clients without TLS on port {plain.Port} from its next start."));
         return ExitCodes.Success;
     }
 
@@ -103,8 +104,8 @@ internal sealed class AddMemberCommand : CliCommand
                 throw new FormatException("it contains a comma, a backslash or a space");
 
             QuorumMember typed = QuorumMember.Parse(id, addresses);
-            string plain = call.Get(_clientPort) is { } port ? $"{port}" : $"{typed.ClientAddress}";
-            string secure = call.Get(_tlsPort) is { } tlsPort ? $"{tlsPort}" : $"{typed.SecureClientAddress}";
+            string plain = call.Get(_clientPort) is { } port ? Invariant($"{port}") : $"{typed.ClientAddress}";
+            string secure = call.Get(_tlsPort) is { } tlsPort ? Invariant($"{tlsPort}") : $"{typed.SecureClientAddress}";
             QuorumRole role = call.Get(_observer) ? QuorumRole.Observer : typed.Role;
             return QuorumMember.Parse(id, $"{string.Join('|', typed.Addresses)}:{role};{plain};{secure}");
         }
@@ -132,14 +133,14 @@ internal sealed class RemoveMemberCommand : CliCommand
         QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
         if (current.Find(id) is null)
             throw new CliException(ExitCodes.NotFound,
-                $"There is no member {id}. The members are {string.Join(", ", current.Members.Select(static m => m.Id))}.");
+                Invariant($"There is no member {id}. The members are {string.Join(", ", current.Members.Select(static m => m.Id))}."));
 
         QuorumMember[] others = [.. current.Members.Where(member => member.Id != id)];
         if (!Array.Exists(others, static member => member.IsParticipant))
-            throw new CliException(ExitCodes.Rejected, $"Member {id} is the last voter, so it cannot be removed.");
+            throw new CliException(ExitCodes.Rejected, Invariant($"Member {id} is the last voter, so it cannot be removed."));
 
         await Membership.ChangeAsync(call, client, current, others, call.Get(_force), cancellationToken);
-        call.Output.Note($"Removed member {id}. You can now stop it.");
+        call.Output.Note(Invariant($"Removed member {id}. You can now stop it."));
         return ExitCodes.Success;
     }
 }

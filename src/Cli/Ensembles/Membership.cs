@@ -92,7 +92,7 @@ internal static class Membership
     {
         _ when list.IsHierarchical => null,
         < 3 and var voters => $"An ensemble of {Formats.Count(voters, "voter")} stops when one fails.",
-        var voters when voters % 2 == 0 => $"{voters} voters tolerate no more failures than {voters - 1}.",
+        var voters when voters % 2 == 0 => Invariant($"{voters} voters tolerate no more failures than {voters - 1}."),
         _ => null,
     };
 

@@ -48,7 +48,8 @@ internal static class SecurityChecks
 
         if (tls.Enabled && PlainMember(status) is { } member)
         {
-            yield return new(Severity.Warning, "encryption", $"Member {member.Id} also accepts clients without TLS, on {member.ClientAddress}.",
+            yield return new(
+                Severity.Warning, "encryption", Invariant($"Member {member.Id} also accepts clients without TLS, on {member.ClientAddress}."),
                 "Remove the client address from the member list once all clients use TLS.");
         }
     }

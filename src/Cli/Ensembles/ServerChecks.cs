@@ -100,13 +100,13 @@ internal static class ServerChecks
     {
         if (NearLimit(server, "memory_tree_bytes", "memory_tree_limit_bytes") is { } memory)
         {
-            yield return new(Severity.Warning, "memory", $"The znodes on {server.Address} use {memory}% of their memory limit.",
+            yield return new(Severity.Warning, "memory", Invariant($"The znodes on {server.Address} use {memory}% of their memory limit."),
                 "Delete znodes, or give the server more memory. At the limit, it rejects writes that add data.");
         }
 
         if (NearLimit(server, "open_file_descriptor_count", "max_file_descriptor_count") is { } files)
         {
-            yield return new(Severity.Warning, "descriptors", $"{server.Address} uses {files}% of its file descriptors.",
+            yield return new(Severity.Warning, "descriptors", Invariant($"{server.Address} uses {files}% of its file descriptors."),
                 "Raise the limit (LimitNOFILE in systemd), or find the clients that leak connections.");
         }
     }

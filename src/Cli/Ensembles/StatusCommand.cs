@@ -60,7 +60,7 @@ internal sealed class StatusCommand()
         }
 
         foreach (QuorumMember member in NotAsked(status))
-            call.Output.Note($"Member {member.Id} on {member.Addresses[0].Host} is not shown. Add its client address to --server.");
+            call.Output.Note(Invariant($"Member {member.Id} on {member.Addresses[0].Host} is not shown. Add its client address to --server."));
         if (status.Servers.All(static server => server.Role == ServerRole.Unreachable))
             throw new CliException(
                 ExitCodes.CannotConnect, "No server answered. Check the addresses and the TLS options, and that the servers are running.");

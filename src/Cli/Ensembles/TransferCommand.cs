@@ -38,7 +38,7 @@ internal sealed partial class TransferCommand : CliCommand
         {
             Uri url = await ChooseAsync(http, urls, target, timeout, cancellationToken);
             answer = await SendAsync(http, HttpMethod.Post, url,
-                target is null ? "transfer_leadership" : $"transfer_leadership?to={target}", Limit, cancellationToken);
+                target is null ? "transfer_leadership" : Invariant($"transfer_leadership?to={target}"), Limit, cancellationToken);
         }
 
         if (answer is not { Status: HttpStatusCode.OK, Reply: { Error: null, LeaderId: { } leader } reply })
@@ -47,8 +47,8 @@ internal sealed partial class TransferCommand : CliCommand
         call.Output.Result(
             new { Leader = leader, PreviousLeader = reply.PreviousLeaderId },
             leader == reply.PreviousLeaderId
-                ? $"Member {leader} is already the leader."
-                : $"Member {leader} is now the leader. It was member {reply.PreviousLeaderId}.");
+                ? Invariant($"Member {leader} is already the leader.")
+                : Invariant($"Member {leader} is now the leader. It was member {reply.PreviousLeaderId}."));
         return ExitCodes.Success;
     }
 
@@ -90,7 +90,7 @@ internal sealed partial class TransferCommand : CliCommand
         {
             return new(url, status, null, e switch
             {
-                JsonException => $"{url}: the reply (status {(int?)status}) is not an AdminServer's. Check the port, and http or https.",
+                JsonException => Invariant($"{url}: the reply (status {(int?)status}) is not an AdminServer's. Check the port, and http or https."),
                 HttpRequestException => $"{url}: {e.GetBaseException().Message.TrimEnd('.')}.",
                 _ => $"{url}: no answer within {Formats.Duration(timeout)}.",
             });
@@ -110,7 +110,7 @@ internal sealed partial class TransferCommand : CliCommand
         { Reply: var reply } => new(
             answer.Status == HttpStatusCode.BadRequest ? ExitCodes.Usage : ExitCodes.Rejected,
             $"Cannot transfer leadership. {reply.Error ?? "An election is in progress"}."
-            + (reply.LeaderId is { } id ? $" The leader is member {id}." : "")),
+            + (reply.LeaderId is { } id ? Invariant($" The leader is member {id}.") : "")),
     };
 
     private sealed record TransferResult(Uri Url, HttpStatusCode? Status, Reply? Reply, string? Problem);

@@ -17,17 +17,17 @@ internal static class JobFormat
         [job.Name, Schedule(job), State(job), Time(job.NextRun), .. job.Runs is [var last, ..] ? Cells(last) : new string?[4]];
 
     public static string?[] RunRow(ScheduledJobRun run) =>
-        [Time(run.ScheduledTime) + (run.IsManual ? " (manual)" : ""), $"{run.Attempt}", run.Instance, .. Cells(run)];
+        [Time(run.ScheduledTime) + (run.IsManual ? " (manual)" : ""), Invariant($"{run.Attempt}"), run.Instance, .. Cells(run)];
 
     public static string[] Summary(ScheduledJobStatus job) =>
     [
         $"Job:        {job.Name}",
         $"Schedule:   {Schedule(job)}",
         $"State:      {State(job)}",
-        $"Instances:  {job.Instances}",
+        Invariant($"Instances:  {job.Instances}"),
         $"Next run:   {Time(job.NextRun) ?? "none"}",
         .. job.PendingRuns.Select(static run =>
-            $"Waiting:    attempt {run.Attempt} for {Time(run.ScheduledTime)}, due {Time(run.RetryTime) ?? "now"}"),
+            Invariant($"Waiting:    attempt {run.Attempt} for {Time(run.ScheduledTime)}, due {Time(run.RetryTime) ?? "now"}")),
     ];
 
     public static object Json(ScheduledJobStatus job) => new

@@ -20,7 +20,7 @@ internal static class ProgramArguments
         {
             throw CliException.Usage(
                 $"Cannot run the batch file {program}, because cmd.exe would reinterpret the double quote, percent sign or line break in "
-                + $"{(index == 0 ? "its path" : $"argument {index}")}. Pass the value in an environment variable, or run an .exe file.");
+                + $"{(index == 0 ? "its path" : Invariant($"argument {index}"))}. Pass the value in an environment variable, or run an .exe file.");
         }
 
         // /d skips AutoRun commands, /v:off makes '!' an ordinary character, and /s removes only the outer quotes.

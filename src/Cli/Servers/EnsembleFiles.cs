@@ -74,7 +74,7 @@ internal static class EnsembleFiles
             files[$"{member.Folder}/members-ca.pem"] = members.RootPem;
             files[$"{member.Folder}/clients-ca.pem"] = clients.RootPem + members.RootPem;
             files[$"{member.Folder}/secret"] = secret;
-            files[$"{member.Folder}/data/myid"] = $"{member.Id}\n";
+            files[$"{member.Folder}/data/myid"] = Invariant($"{member.Id}\n");
             files[$"{member.Folder}/data/initialize"] = "";
         }
 
@@ -95,7 +95,7 @@ internal static class EnsembleFiles
         string keys = member.ConfigDirectory;
         string Loopback(string key) => member.IsLoopback ? $"\n{key}={member.Host}" : "";
         IEnumerable<string> servers = plan.Members.Select(static other =>
-            $"server.{other.Id}={new QuorumAddress(other.Host, other.Ports.Quorum, other.Ports.Election)}");
+            Invariant($"server.{other.Id}={new QuorumAddress(other.Host, other.Ports.Quorum, other.Ports.Election)}"));
         return $"""
             # Member {member.Id} of {plan.Members.Count}. The server rewrites this file when the members change.
             dataDir={member.DataDirectory}

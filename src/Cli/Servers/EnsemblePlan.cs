@@ -14,7 +14,7 @@ internal sealed record PlannedMember(int Id, string Host, PlannedPorts Ports, st
 
     public bool IsLoopback => EnsemblePlan.IsLoopback(Host);
 
-    public static string FolderOf(int id) => $"member-{id}";
+    public static string FolderOf(int id) => Invariant($"member-{id}");
 }
 
 internal readonly record struct PlannedPorts(int Client, int Quorum, int Election, int Admin);
@@ -81,7 +81,7 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
             {
                 if (!used.Add(new(host, port)))
                     throw CliException.Usage(
-                        $"Port {port} is used twice on {host}. Members on one host each take the next port, so leave room for three.");
+                        Invariant($"Port {port} is used twice on {host}. Members on one host each take the next port, so leave room for three."));
             }
         }
     }

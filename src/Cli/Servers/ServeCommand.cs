@@ -60,7 +60,7 @@ internal sealed class ServeCommand : CliCommand
         if (call.Get(_data) is { } data)
             definitions.Add($"-DdataDir={call.ResolveFile(data)}");
         if (call.Get(_port) is { } port)
-            definitions.Add($"-DclientPort={port}");
+            definitions.Add(Invariant($"-DclientPort={port}"));
 
         // Without a configuration file, ignore the Docker image's ZOO_ variables, which would expose the server on all interfaces.
         Dictionary<string, string> variables = call.Terminal.Variables
@@ -93,7 +93,7 @@ internal sealed class ServeCommand : CliCommand
     /// <summary>Returns the address that a client on this machine uses to connect to a listening endpoint.</summary>
     private static string Reachable(IPEndPoint endpoint) =>
         endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any)
-            ? $"{IPAddress.Loopback}:{endpoint.Port}"
+            ? Invariant($"{IPAddress.Loopback}:{endpoint.Port}")
             : endpoint.ToString();
 
     private static string Listening(ServerHost server, CoordinationServerOptions options) => JsonText.Format(

@@ -32,7 +32,8 @@ internal sealed class ConfigDiffCommand : ConfigCommand
             ConfigurationPlan plan = await (await OpenAsync(call, cancellationToken)).Writer.PlanRollbackAsync(revision, force: true, cancellationToken);
             (changes, crossesGap) = (plan.Changes, plan.CrossesGap);
             if (crossesGap)
-                call.Output.Warning($"Some writes after revision {revision} are not in the history. This shows only what 'rollback --force' changes.");
+                call.Output.Warning(
+                    Invariant($"Some writes after revision {revision} are not in the history. This shows only what 'rollback --force' changes."));
         }
         else
         {

@@ -45,7 +45,7 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
         else if (revisions.Count > 0)
         {
             call.Output.Table(["REVISION", "TIME", "AUTHOR", "KEYS", "MESSAGE"], revisions.Select(static IReadOnlyList<string?> (revision) =>
-                [$"{revision.Number}", TimeOf(revision), revision.Author, KeysOf(revision), MessageOf(revision)]));
+                [Invariant($"{revision.Number}"), TimeOf(revision), revision.Author, KeysOf(revision), MessageOf(revision)]));
         }
 
         if (revisions.Count == 0)
@@ -56,7 +56,7 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
     private static string? TimeOf(ConfigurationRevision revision) => revision.Time is { } time ? Formats.Time(time) : null;
 
     private static string KeysOf(ConfigurationRevision revision) =>
-        string.Join(", ", revision.Keys.Take(3)) + (revision.KeyCount > 3 ? $" and {revision.KeyCount - 3:N0} more" : "");
+        string.Join(", ", revision.Keys.Take(3)) + (revision.KeyCount > 3 ? Invariant($" and {revision.KeyCount - 3:N0} more") : "");
 
     private static string? MessageOf(ConfigurationRevision revision) => revision.Kind switch
     {

@@ -23,16 +23,17 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
         ConfigurationPlan plan = await store.Writer.PlanRollbackAsync(revision, force: true, cancellationToken);
         if (plan.CrossesGap)
         {
-            string gap = $"{plan.Before.Root} has writes after revision {revision} that are not in the history.";
+            string gap = Invariant($"{plan.Before.Root} has writes after revision {revision} that are not in the history.");
             if (plan.Changes.Count == 0)
                 throw new CliException(ExitCodes.Conflict, $"{gap} A rollback cannot undo them, and would change no key. Use 'config set'.");
             if (!call.Get(_force))
-                throw new CliException(ExitCodes.Conflict, $"{gap} Nothing was changed. Review 'config diff {revision}', and then pass --force.");
+                throw new CliException(
+                    ExitCodes.Conflict, Invariant($"{gap} Nothing was changed. Review 'config diff {revision}', and then pass --force."));
             call.Output.Warning($"{gap} The result can differ from that revision.");
         }
 
         if (plan.UndoneChangeCount > 1)
-            call.Output.Note($"This rollback undoes all {plan.UndoneChangeCount} changes after revision {revision}.");
+            call.Output.Note(Invariant($"This rollback undoes all {plan.UndoneChangeCount} changes after revision {revision}."));
         return await CommitAsync(call, store, plan, cancellationToken);
     }
 }

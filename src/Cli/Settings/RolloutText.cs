@@ -26,13 +26,13 @@ internal static class RolloutText
     {
         int Count(RolloutState state) => instances.Count(instance => instance.State == state);
 
-        string unknown = Count(RolloutState.Unknown) is > 0 and var count ? $", {count} unknown" : "";
+        string unknown = Count(RolloutState.Unknown) is > 0 and var count ? Invariant($", {count} unknown") : "";
         int warnedCount = instances.Count(static instance => instance is { State: RolloutState.Applied, Warnings.Count: > 0 });
-        string warned = warnedCount > 0 ? $" ({warnedCount} with warnings)" : "";
+        string warned = warnedCount > 0 ? Invariant($" ({warnedCount} with warnings)") : "";
         string? reason = instances.FirstOrDefault(static instance => instance.State == RolloutState.Rejected)?.Reason;
         return $"{Count(RolloutState.Applied)} applied{warned}, {Count(RolloutState.Rejected)} rejected{unknown}"
             + (reason is null ? "." : $": {reason.TrimEnd('.')}.");
     }
 
-    private static string LabelOf(ConfigurationInstance instance) => $"{instance.Application} on {instance.Host}/{instance.ProcessId}";
+    private static string LabelOf(ConfigurationInstance instance) => Invariant($"{instance.Application} on {instance.Host}/{instance.ProcessId}");
 }

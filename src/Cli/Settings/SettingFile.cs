@@ -23,7 +23,7 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
         using (JsonDocument document = InputFile.ParseJson(text, name))
         {
             if (SizeOfKeys(document.RootElement, 0) > MaxKeyCharacters)
-                throw CliException.Usage($"{name} has keys that are too long: together they exceed {MaxKeyCharacters:N0} characters.");
+                throw CliException.Usage(Invariant($"{name} has keys that are too long: together they exceed {MaxKeyCharacters:N0} characters."));
         }
 
         var source = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };

@@ -53,7 +53,7 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
         {
             throw new CliException(
                 ExitCodes.Rejected,
-                $"The change needs a transaction of at least {plan.MinimumRequestSize:N0} bytes, but the limit is {limit:N0}. Nothing was "
+                Invariant($"The change needs a transaction of at least {plan.MinimumRequestSize:N0} bytes, but the limit is {limit:N0}. Nothing was ")
                 + "changed. Store less, or raise the servers' jute.maxbuffer and pass --max-request-size.");
         }
     }
@@ -63,7 +63,7 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
     {
         if (commit.Warning is { } warning)
             Warn([warning]);
-        string revision = commit.Revision is { } number ? $" in revision {number}" : "";
+        string revision = commit.Revision is { } number ? Invariant($" in revision {number}") : "";
         call.Output.Note($"{verb} {Formats.Count(commit.Changes.Count, "key")} under {commit.Plan.Before.Root}{revision}.");
 
         // A changed value counts too, because its revision is a new znode with the same readers.

@@ -9,7 +9,7 @@ internal static class UndoText
     public static string CommandOf(Invocation call, CoordinationConfigurationSource source, long revision)
     {
         string layout = source.Layout switch { ConfigurationLayout.JsonDocument => "json", ConfigurationLayout.SpringCloud => "spring", _ => "keys" };
-        List<string> words = ["config", "rollback", $"{revision}", "--root", source.Root, "--layout", layout];
+        List<string> words = ["config", "rollback", Invariant($"{revision}"), "--root", source.Root, "--layout", layout];
         if (source.ApplicationName is { } application)
             words.AddRange("--application", application);
         foreach (string profile in source.Profiles)

@@ -145,7 +145,7 @@ internal sealed class LineEditor(Terminal terminal, IReadOnlyList<string> histor
         foreach (string[] row in shown.Chunk(Math.Max(1, terminal.Width / width)))
             Finish(string.Concat(row.Select(choice => choice + new string(' ', width - choice.GetCellWidth()))).TrimEnd());
         if (choices.Count > MaxChoices)
-            Finish($"... and {choices.Count - MaxChoices:N0} more");
+            Finish(Invariant($"... and {choices.Count - MaxChoices:N0} more"));
     }
 
     private void Draw(string prompt)

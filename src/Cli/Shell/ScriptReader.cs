@@ -22,7 +22,7 @@ internal sealed class ScriptReader(TextReader reader)
             if (next is '\r' or '\n')
                 return line.ToString();
             if (line.Append((char)next).Length > MaxLineLength)
-                throw CliException.Usage($"A line of the script is longer than the limit of {MaxLineLength:N0} characters.");
+                throw CliException.Usage(Invariant($"A line of the script is longer than the limit of {MaxLineLength:N0} characters."));
         }
 
         return line.Length > 0 ? line.ToString() : null;

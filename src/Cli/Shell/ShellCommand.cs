@@ -77,7 +77,7 @@ internal sealed class ShellCommand : CliCommand
             // Stop at the first error by default. After a failed cd, for example, later lines would act on the wrong znodes.
             if (code != ExitCodes.Success && !call.Get(_keepGoing))
             {
-                call.Output.Note($"Stopped at line {number}. To continue after errors, pass --keep-going.");
+                call.Output.Note(Invariant($"Stopped at line {number}. To continue after errors, pass --keep-going."));
                 return code;
             }
 

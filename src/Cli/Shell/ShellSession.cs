@@ -32,7 +32,7 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
 
             List<ShellWord> split = ShellWords.Split(line);
             if (split.Count > MaxWords)
-                throw CliException.Usage($"The line has more words than the limit of {MaxWords:N0}.");
+                throw CliException.Usage(Invariant($"The line has more words than the limit of {MaxWords:N0}."));
             if (split is [.., { IsOpen: true }])
                 throw CliException.Usage("A quote is not closed. To use a quote as a character, put a backslash before it.");
 

@@ -52,7 +52,7 @@ internal sealed class ListCommand : CliCommand
         var stat = new StatJson(znode.Stat);
         string name = fullPath ? znode.Path.Value : znode.Path.Name;
         return znode.IsReadable
-            ? [name, $"{stat.DataLength}", $"{stat.NumChildren}", $"{stat.Version}", stat.Mtime, stat.EphemeralOwner]
+            ? [name, Invariant($"{stat.DataLength}"), Invariant($"{stat.NumChildren}"), Invariant($"{stat.Version}"), stat.Mtime, stat.EphemeralOwner]
             : [name, "?", "?", "?", "?", "?"];
     }
 }

@@ -92,7 +92,7 @@ internal sealed class RemoveCommand : CliCommand
         long bytes = all.Sum(static znode => (long)znode.Stat.DataLength);
         int ephemeral = all.Count(static znode => znode.IsEphemeral);
         string names = ZnodeOptions.Some([.. roots.Select(static root => root.Value)]);
-        string inUse = ephemeral > 0 ? $", {ephemeral:N0} ephemeral and in use" : "";
+        string inUse = ephemeral > 0 ? Invariant($", {ephemeral:N0} ephemeral and in use") : "";
         if (all.Count > 0)
             await call.ConfirmAsync(
                 $"Delete {names}: {Formats.Count(all.Count, "znode")} ({Formats.Bytes(bytes)}{inUse})?", cancellationToken);

@@ -54,6 +54,6 @@ internal sealed class TreeCommand : CliCommand
         + (znode.IsEphemeral ? " (ephemeral)" : "")
         + (znode.IsReadable ? "" : " (access denied)")
         + (znode.Depth == options.MaxDepth && znode.Stat.NumChildren is > 0 and var count
-            ? $" ({count:N0} {(count == 1 ? "child" : "children")})"
+            ? Invariant($" ({count:N0} {(count == 1 ? "child" : "children")})")
             : "");
 }

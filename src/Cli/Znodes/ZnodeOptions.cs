@@ -22,7 +22,7 @@ internal static class ZnodeOptions
         {
             if (int.TryParse(result.Tokens[0].Value, out int number) && number >= minimum)
                 return number;
-            result.AddError($"{name} needs a whole number of at least {minimum}, but is '{result.Tokens[0].Value}'.");
+            result.AddError(Invariant($"{name} needs a whole number of at least {minimum}, but is '{result.Tokens[0].Value}'."));
             return null;
         },
     };
@@ -49,5 +49,5 @@ internal static class ZnodeOptions
 
     /// <summary>Lists the first few paths for a message.</summary>
     public static string Some(IReadOnlyCollection<string> paths) =>
-        string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? $" and {paths.Count - 5:N0} more" : "");
+        string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? Invariant($" and {paths.Count - 5:N0} more") : "");
 }

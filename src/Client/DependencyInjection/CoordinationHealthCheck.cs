@@ -25,7 +25,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
         if (problems.Length == 0)
             return connection;
 
-        string more = problems.Length > MaxProblems ? $" Problems not shown: {problems.Length - MaxProblems}." : "";
+        string more = problems.Length > MaxProblems ? Invariant($" Problems not shown: {problems.Length - MaxProblems}.") : "";
         return new(
             connection.Status == HealthStatus.Healthy ? HealthStatus.Degraded : connection.Status,
             $"{connection.Description} {string.Join(' ', problems.Take(MaxProblems))}{more}",
@@ -51,7 +51,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
         return state switch
         {
             SessionState.Connected when response == QuorumCheckResult.Late => HealthCheckResult.Degraded(
-                $"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s.", null, Data()),
+                Invariant($"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s."), null, Data()),
             SessionState.Connected when response == QuorumCheckResult.Refused => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but it rejected the quorum check: it is overloaded or its disk is full.",
                 null, Data()),

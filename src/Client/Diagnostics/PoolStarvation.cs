@@ -19,7 +19,7 @@ internal static class PoolStarvation
         int threads = ThreadPool.ThreadCount;
         ThreadPool.GetAvailableThreads(out int belowMaximum, out _);
         return waiting >= Math.Max(threads, MinBacklog) || (waiting > 0 && belowMaximum == 0)
-            ? $"This process's thread pool is starved ({waiting} work items are waiting for {threads} threads), which delays responses "
+            ? Invariant($"This process's thread pool is starved ({waiting} work items are waiting for {threads} threads), which delays responses ")
                 + "even from a healthy server. Look for code that blocks pool threads, such as .Result or .Wait()."
             : null;
     }

@@ -30,12 +30,12 @@ internal static class ServerErrors
         ErrorCode.ThrottledOp => new CoordinationException(
             error, $"The server is overloaded and throttled the '{operation}' operation on {path}. It had no effect. Retry later.", path),
         ErrorCode.NotReadOnly => new CoordinationException(
-            error, $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). {WriteRejectedCauses}", path),
+            error, Invariant($"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). {WriteRejectedCauses}"), path),
         ErrorCode.BadArguments when operation == "set" && path.Value == RestoredHistory.IdentityPath => new CoordinationException(
             error, $"Cannot set {path}, because it is reserved for the identity of the ensemble. Use another znode.", path),
         ErrorCode.BadArguments when operation is "watch" or "exists" or "get" or "children" => new CoordinationException(
             error,
-            $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). The client has too many watches, or the "
+            Invariant($"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}). The client has too many watches, or the ")
             + "response is too large. Dispose the watches and caches that you no longer use, or raise the server's limits.",
             path),
         ErrorCode.InvalidAcl => new CoordinationException(
@@ -43,7 +43,7 @@ internal static class ServerErrors
             $"The server rejected the ACL of the '{operation}' operation on {path} as invalid. Check its entries. "
             + "An ACL that grants access to the creator requires a client with credentials.",
             path),
-        _ => new CoordinationException(error, $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}).", path),
+        _ => new CoordinationException(error, Invariant($"The server rejected the '{operation}' operation on {path}: {error} ({(int)error})."), path),
     };
 
     public static Exception OfClosedClient(string? authenticationFailure) => authenticationFailure is null

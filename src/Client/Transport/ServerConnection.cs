@@ -233,9 +233,9 @@ internal sealed class ServerConnection : IDisposable
 
         int length = BinaryPrimitives.ReadInt32BigEndian(buffered);
         if (length < 0)
-            throw new JuteFormatException(JuteError.NegativeLength, 0, $"The server sent a frame with a negative length ({length}).");
+            throw new JuteFormatException(JuteError.NegativeLength, 0, Invariant($"The server sent a frame with a negative length ({length})."));
         if (length > _maxFrame)
-            throw new JuteFormatException(JuteError.Oversized, 0, $"A {length}-byte reply exceeds MaxReplySize ({_maxFrame} bytes).");
+            throw new JuteFormatException(JuteError.Oversized, 0, Invariant($"A {length}-byte reply exceeds MaxReplySize ({_maxFrame} bytes)."));
         if (buffered.Length - sizeof(int) < length)
             return false;
 

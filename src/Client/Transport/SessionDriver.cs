@@ -277,7 +277,7 @@ internal sealed class SessionDriver(
             case ReplyOutcome.Unexpected:
                 Disconnect(header.Xid == WellKnownXid.Ping
                     ? "the server sent an unexpected ping response"
-                    : $"the server responded to request {header.Xid} out of order");
+                    : Invariant($"the server responded to request {header.Xid} out of order"));
                 break;
             case ReplyOutcome.SessionExpired:
                 SuspendRequests("the session has expired");

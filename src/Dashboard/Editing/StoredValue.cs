@@ -55,7 +55,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
             dump.Append($"{offset:x4}  {hex,-47}  {characters}\n");
         }
 
-        return data.Length > MaxDumpBytes ? $"{dump}… and {data.Length - MaxDumpBytes} more bytes" : dump.ToString();
+        return data.Length > MaxDumpBytes ? Invariant($"{dump}… and {data.Length - MaxDumpBytes} more bytes") : dump.ToString();
     }
 
     /// <summary>Encodes new text in this value's format.</summary>

@@ -58,7 +58,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
                 Field("text")?.GetString(),
                 Field("version")?.GetInt32(),
                 Field("created")?.GetString(),
-                NameOf(context.User) ?? $"An anonymous user at {context.Connection.RemoteIpAddress}")
+                NameOf(context.User) ?? Invariant($"An anonymous user at {context.Connection.RemoteIpAddress}"))
             {
                 Page = Field("page") is { } page ? ViewRequest.ParsePath(page.GetString()) : (ZnodePath?)null,
                 Key = Field("key")?.GetString(),

@@ -90,7 +90,8 @@ internal sealed class ZnodeEditor(
         if (plan.CrossesGap || plan.UndoneChangeCount != 1)
             throw Conflict("The configuration was changed again after your edit. Nothing was written. Roll it back from the history.");
         Refuse(FindError(plan));
-        return await target.CommitAsync(plan, $"Undo revision {revision}", () => Log(change, "undid the last change of"), cancellationToken);
+        return await target.CommitAsync(
+            plan, Invariant($"Undo revision {revision}"), () => Log(change, "undid the last change of"), cancellationToken);
     });
 
     public Task<JsonObject> PurgeAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>

@@ -26,7 +26,7 @@ internal static class EnsembleRisks
         from line in MemberReports.DuplicateIds(status)
         let addresses = status.Servers.Where(server => server.Id == line.Id).Select(static server => server.Address).ToArray()
         let names = addresses.Length > 1 ? $": {string.Join(", ", addresses)}" : ""
-        select new EnsembleRisk("duplicate-id", $"More than one server has the id {line.Id}{names}.", Sentence(line.Text), IsSevere: true);
+        select new EnsembleRisk("duplicate-id", Invariant($"More than one server has the id {line.Id}{names}."), Sentence(line.Text), IsSevere: true);
 
     private static IEnumerable<EnsembleRisk> LoopbackNames(EnsembleStatus status) =>
         from server in status.Servers
@@ -40,7 +40,7 @@ internal static class EnsembleRisks
         where check.Failure is not null
         group Name(server) by check into reporters
         select new EnsembleRisk(
-            "peers", $"New connections to voter {reporters.Key.Voter} fail from {string.Join(" and ", reporters)}.",
+            "peers", Invariant($"New connections to voter {reporters.Key.Voter} fail from {string.Join(" and ", reporters)}."),
             Sentence(reporters.Key.Failure!), IsSevere: true);
 
     // Both members of a pair report their difference, so keep one of the two lines.
@@ -49,7 +49,7 @@ internal static class EnsembleRisks
         from line in MemberReports.Lines(server, "differs")
         let own = server.Id.GetValueOrDefault()
         group new EnsembleRisk(
-            "differing-settings", $"According to {Name(server)}, voter {line.Id} has a different {line.Name}.", Sentence(line.Text), IsSevere: false)
+            "differing-settings", Invariant($"According to {Name(server)}, voter {line.Id} has a different {line.Name}."), Sentence(line.Text), IsSevere: false)
         by (line.Name, Math.Min(own, line.Id), Math.Max(own, line.Id)) into pair
         select pair.First();
 
@@ -61,7 +61,7 @@ internal static class EnsembleRisks
         IEnumerable<long> following = status.Servers.Where(static server => server.Role == ServerRole.Follower)
             .Select(static server => server.Id).OfType<long>().Union(MemberReports.InSync(status) ?? []);
         return following.Where(id => members.Find(id) is null).Order().Select(id => new EnsembleRisk(
-            "non-voters", $"Server {id} serves clients, but is not a member, so it has no vote.",
+            "non-voters", Invariant($"Server {id} serves clients, but is not a member, so it has no vote."),
             $"Run '{AddCommand(id, status.Servers.FirstOrDefault(server => server.Id == id), members)}' as the superuser, "
             + "or stop the server if you have removed it.", IsSevere: false));
     }
@@ -73,13 +73,13 @@ internal static class EnsembleRisks
             server?.Diagnostics.GetValueOrDefault(key) is { } text && text.All(IsAddressCharacter) ? text : placeholder;
 
         bool listsClientPorts = members.Members.Any(static member => member.ClientAddress is not null);
-        return $"coordination members add {id}={Reported("own_address", "HOST:QUORUM_PORT:ELECTION_PORT")}"
+        return Invariant($"coordination members add {id}={Reported("own_address", "HOST:QUORUM_PORT:ELECTION_PORT")}")
             + (listsClientPorts ? $" --client-port {Reported("client_port", "PORT")}" : "");
     }
 
     private static bool IsAddressCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or ':' or '[' or ']';
 
-    private static string Name(EnsembleServer server) => server.Id is { } id ? $"server {id} ({server.Address})" : server.Address;
+    private static string Name(EnsembleServer server) => server.Id is { } id ? Invariant($"server {id} ({server.Address})") : server.Address;
 
     private static string Sentence(string text) => $"{text.TrimEnd('.')}.";
 }

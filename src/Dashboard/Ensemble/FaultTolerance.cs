@@ -32,7 +32,7 @@ internal sealed record FaultTolerance(int? Failures, string Summary)
         {
             0 => "no failure",
             1 => "1 more failure",
-            _ => $"{failures} more failures",
+            _ => Invariant($"{failures} more failures"),
         };
         return voters.Length == 1
             ? new(failures, $"The ensemble can take {amount}: it has only one voter.")

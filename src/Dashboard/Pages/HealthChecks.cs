@@ -39,7 +39,7 @@ internal sealed class HealthChecks(
         }
 
         string? gap = status.HasQuorum && tolerance.Failures is null ? tolerance.Summary : EnsembleRisks.Unverified(tolerance);
-        return new($"{reporting} of {Count(status.Servers.Count, "server")} reporting", problems, Note: gap);
+        return new(Invariant($"{reporting} of {Count(status.Servers.Count, "server")} reporting"), problems, Note: gap);
     }
 
     public async Task<AreaHealth?> LocksAsync(ZnodePath root, CancellationToken cancellationToken)
@@ -103,7 +103,8 @@ internal sealed class HealthChecks(
 
     private static Problem? Check(ServiceDescription service) =>
         service.Instances.Count(static instance => instance.IsAvailable) is var available && available < service.Instances.Count
-            ? new(service.Name, $"{available} of {Count(service.Instances.Count, "instance")} available.", IsSevere: available == 0) { Path = service.Path.Value }
+            ? new(service.Name, Invariant(
+                $"{available} of {Count(service.Instances.Count, "instance")} available."), IsSevere: available == 0) { Path = service.Path.Value }
             : null;
 
     public static bool IsOverrunning(ScheduledJobStatus job) =>

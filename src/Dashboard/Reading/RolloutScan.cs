@@ -63,7 +63,9 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
     public int Count(RolloutState state) => Instances.Count(instance => instance.State == state);
 
     /// <summary>Names a process as its locks and jobs do.</summary>
-    private static string IdentityOf(ConfigurationInstance instance) => instance.Host.Length == 0 ? "" : $"{instance.Host}/{instance.ProcessId}";
+    private static string IdentityOf(ConfigurationInstance instance) => instance.Host.Length == 0
+        ? ""
+        : Invariant($"{instance.Host}/{instance.ProcessId}");
 }
 
 /// <summary>

@@ -155,7 +155,7 @@ public ref struct JuteReader
         if (count < 0)
             return 0;
         if (count > Remaining / minimumElementSize)
-            Throw(JuteError.Truncated, at, $"a vector declares {count} elements, but only {Remaining} bytes remain");
+            Throw(JuteError.Truncated, at, Invariant($"a vector declares {count} elements, but only {Remaining} bytes remain"));
 
         return count;
     }
@@ -199,7 +199,7 @@ public ref struct JuteReader
     public T Read<T>()
         where T : IJuteRecord<T> => T.Read(ref this);
 
-    private static JuteFormatException NullText(int at) => new(JuteError.NullText, at, $"At byte {at}: a required string is null.");
+    private static JuteFormatException NullText(int at) => new(JuteError.NullText, at, Invariant($"At byte {at}: a required string is null."));
 
     /// <summary>Decodes UTF-8, and replaces invalid bytes with U+FFFD.</summary>
     internal static string TextOf(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : Repair(bytes);
@@ -219,21 +219,21 @@ public ref struct JuteReader
         int at = _position;
         int length = ReadInt32();
         if (length < -1)
-            Throw(JuteError.NegativeLength, at, $"length {length} is negative");
+            Throw(JuteError.NegativeLength, at, Invariant($"length {length} is negative"));
         if (length > _maxLength)
-            Throw(JuteError.Oversized, at, $"length {length} exceeds the limit of {_maxLength} bytes");
+            Throw(JuteError.Oversized, at, Invariant($"length {length} exceeds the limit of {_maxLength} bytes"));
         if (length > Remaining)
-            Throw(JuteError.Truncated, at, $"the length is {length}, but only {Remaining} bytes remain");
+            Throw(JuteError.Truncated, at, Invariant($"the length is {length}, but only {Remaining} bytes remain"));
         return length;
     }
 
     private readonly void Require(int count)
     {
         if (Remaining < count)
-            Throw(JuteError.Truncated, _position, $"{count} bytes are needed, but only {Remaining} remain");
+            Throw(JuteError.Truncated, _position, Invariant($"{count} bytes are needed, but only {Remaining} remain"));
     }
 
     [DoesNotReturn]
     private static void Throw(JuteError error, int offset, string detail) =>
-        throw new JuteFormatException(error, offset, $"At byte {offset}: {detail}.");
+        throw new JuteFormatException(error, offset, Invariant($"At byte {offset}: {detail}."));
 }

@@ -50,7 +50,7 @@ public readonly record struct ElectionGreeting(long? ProtocolVersion, long Serve
         }
 
         if (version is not (OneAddress or SeveralAddresses))
-            throw Invalid(0, $"election protocol version {version} is not supported");
+            throw Invalid(0, Invariant($"election protocol version {version} is not supported"));
         if (bytes.Length < TextOffset)
             return false;
 
@@ -58,7 +58,7 @@ public readonly record struct ElectionGreeting(long? ProtocolVersion, long Serve
         if (text is <= 0 or > MaxText)
             throw new JuteFormatException(
                 JuteError.Oversized, LengthOffset,
-                $"At byte {LengthOffset}: the address list must have 1 to {MaxText} bytes, but has {text}.");
+                Invariant($"At byte {LengthOffset}: the address list must have 1 to {MaxText} bytes, but has {text}."));
         if (bytes.Length - TextOffset < text)
             return false;
 
@@ -92,5 +92,6 @@ public readonly record struct ElectionGreeting(long? ProtocolVersion, long Serve
         return addresses;
     }
 
-    private static JuteFormatException Invalid(int offset, string detail) => new(JuteError.InvalidValue, offset, $"At byte {offset}: {detail}.");
+    private static JuteFormatException Invalid(int offset, string detail) =>
+        new(JuteError.InvalidValue, offset, Invariant($"At byte {offset}: {detail}."));
 }

@@ -65,6 +65,6 @@ public static class ElectionStream
             : throw new JuteFormatException(
                 length > 0 ? JuteError.Oversized : JuteError.NegativeLength,
                 0,
-                $"At byte 0: a message must have 1 to {MaxMessage} bytes, but has {length}.");
+                Invariant($"At byte 0: a message must have 1 to {MaxMessage} bytes, but has {length}."));
     }
 }

@@ -62,7 +62,7 @@ internal sealed class QuorumConfigurationReader
         try
         {
             if (!_members.TryAdd(id, QuorumMember.Parse(id, entry.Value)))
-                throw Invalid(entry, $"is a duplicate entry for server {id}");
+                throw Invalid(entry, Invariant($"is a duplicate entry for server {id}"));
         }
         catch (FormatException error) when (error is not QuorumConfigurationException)
         {
@@ -79,18 +79,18 @@ internal sealed class QuorumConfigurationReader
         {
             members[i] = Number(entry, parts[i]);
             if (!_groupOf.TryAdd(members[i], id))
-                throw Invalid(entry, $"lists server {members[i]}, which is already in a group");
+                throw Invalid(entry, Invariant($"lists server {members[i]}, which is already in a group"));
         }
 
         if (!_groups.TryAdd(id, (members, entry)))
-            throw Invalid(entry, $"is a duplicate entry for group {id}");
+            throw Invalid(entry, Invariant($"is a duplicate entry for group {id}"));
     }
 
     private void AddWeight(in PropertyEntry entry)
     {
         long id = Number(entry, AfterDot(entry));
         if (!_weights.TryAdd(id, Number(entry, entry.Value)))
-            throw Invalid(entry, $"is a duplicate weight for server {id}");
+            throw Invalid(entry, Invariant($"is a duplicate weight for server {id}"));
     }
 
     /// <summary>Checks that every participant is in a group if there are groups or weights. A participant's weight defaults to 1.</summary>
@@ -105,7 +105,7 @@ internal sealed class QuorumConfigurationReader
                 continue;
             if (!_groupOf.ContainsKey(member.Id))
                 throw new QuorumConfigurationException(
-                    0, $"Server {member.Id} is in no group. With weights or groups, every participant must be in one.");
+                    0, Invariant($"Server {member.Id} is in no group. With weights or groups, every participant must be in one."));
             _weights.TryAdd(member.Id, 1);
         }
     }
@@ -119,7 +119,7 @@ internal sealed class QuorumConfigurationReader
         foreach (long member in members)
         {
             if (!_weights.TryGetValue(member, out long weight))
-                throw Invalid(entry, $"lists server {member}, which is not a participant and has no weight");
+                throw Invalid(entry, Invariant($"lists server {member}, which is not a participant and has no weight"));
             total += weight;
         }
 
@@ -141,5 +141,5 @@ internal sealed class QuorumConfigurationReader
             : throw Invalid(entry, $"has '{entry.Value}' where a hexadecimal number is expected");
 
     private static QuorumConfigurationException Invalid(in PropertyEntry entry, string detail) =>
-        new(entry.Line, $"{(entry.Line > 0 ? $"Line {entry.Line}: " : "")}'{entry.Key}={entry.Value}' {detail}.");
+        new(entry.Line, $"{(entry.Line > 0 ? Invariant($"Line {entry.Line}: ") : "")}'{entry.Key}={entry.Value}' {detail}.");
 }

@@ -176,7 +176,7 @@ public static class QuorumPacketReader
         int count = BinaryPrimitives.ReadInt32BigEndian(bytes[ids..]);
         end = ids + sizeof(int);
         if (count > maxData / AuthId.MinimumSize)
-            Throw(JuteError.Oversized, ids, $"{count} identities exceed the limit of {maxData} bytes");
+            Throw(JuteError.Oversized, ids, Invariant($"{count} identities exceed the limit of {maxData} bytes"));
 
         long limit = end + (long)maxData;
         for (long strings = 2L * Math.Max(count, 0); strings > 0; strings--)
@@ -187,7 +187,7 @@ public static class QuorumPacketReader
             int length = BinaryPrimitives.ReadInt32BigEndian(bytes[end..]);
             Check(length, maxData, end);
             if (Math.Max(length, 0) > limit - end - sizeof(int))
-                Throw(JuteError.Oversized, end, $"the identities exceed the limit of {maxData} bytes");
+                Throw(JuteError.Oversized, end, Invariant($"the identities exceed the limit of {maxData} bytes"));
             if (bytes.Length - end - sizeof(int) < length)
                 return false;
 
@@ -200,12 +200,12 @@ public static class QuorumPacketReader
     private static void Check(int length, int maxData, int offset)
     {
         if (length < -1)
-            Throw(JuteError.NegativeLength, offset, $"length {length} is negative");
+            Throw(JuteError.NegativeLength, offset, Invariant($"length {length} is negative"));
         if (length > maxData)
-            Throw(JuteError.Oversized, offset, $"length {length} exceeds the limit of {maxData} bytes");
+            Throw(JuteError.Oversized, offset, Invariant($"length {length} exceeds the limit of {maxData} bytes"));
     }
 
     [DoesNotReturn]
     private static void Throw(JuteError error, int offset, string detail) =>
-        throw new JuteFormatException(error, offset, $"At byte {offset}: {detail}.");
+        throw new JuteFormatException(error, offset, Invariant($"At byte {offset}: {detail}."));
 }

@@ -68,7 +68,7 @@ public static class QuorumReconfiguration
             return;
 
         foreach (HostPort address in AddressesOf(member).Where(address => !IsLocal(address.Host)).Intersect(AddressesOf(other)))
-            throw Invalid($"{address} of server {member.Id} is already used by server {other.Id}");
+            throw Invalid(Invariant($"{address} of server {member.Id} is already used by server {other.Id}"));
     }
 
     private static IEnumerable<HostPort> AddressesOf(QuorumMember member)

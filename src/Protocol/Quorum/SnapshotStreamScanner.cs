@@ -119,7 +119,8 @@ public sealed class SnapshotStreamScanner
         switch (_part)
         {
             case Part.SessionCount:
-                Skip(number >= 0 ? (long)number * SessionSize : throw Invalid(JuteError.InvalidValue, $"session count {number} is negative"),
+                Skip(number >= 0 ? (long)number * SessionSize : throw Invalid(
+                    JuteError.InvalidValue, Invariant($"session count {number} is negative")),
                     Part.ListCount);
                 break;
             case Part.ListCount:
@@ -208,14 +209,14 @@ public sealed class SnapshotStreamScanner
     private int Length(int number)
     {
         if (number < -1)
-            throw Invalid(JuteError.NegativeLength, $"length {number} is negative");
+            throw Invalid(JuteError.NegativeLength, Invariant($"length {number} is negative"));
         if (number > _maxLength)
-            throw Invalid(JuteError.Oversized, $"length {number} exceeds the limit of {_maxLength} bytes");
+            throw Invalid(JuteError.Oversized, Invariant($"length {number} exceeds the limit of {_maxLength} bytes"));
         return Math.Max(number, 0);
     }
 
     private JuteFormatException Unsigned() => Invalid(JuteError.InvalidValue, "the snapshot does not end with its signature");
 
     private JuteFormatException Invalid(JuteError error, string detail) =>
-        new(error, (int)Math.Min(_scanned, int.MaxValue), $"At byte {_scanned} of a snapshot: {detail}.");
+        new(error, (int)Math.Min(_scanned, int.MaxValue), Invariant($"At byte {_scanned} of a snapshot: {detail}."));
 }

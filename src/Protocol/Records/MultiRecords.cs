@@ -68,7 +68,7 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
 
             MultiOperation operation = ReadOperation(header.Type, at, ref reader);
             if (operations.Count > 0 && IsRead(operations[0].Type) != IsRead(operation.Type))
-                throw new JuteFormatException(JuteError.InvalidValue, at, $"At byte {at}: a multi cannot contain both reads and writes.");
+                throw new JuteFormatException(JuteError.InvalidValue, at, Invariant($"At byte {at}: a multi cannot contain both reads and writes."));
             operations.Add(operation);
         }
     }
@@ -115,7 +115,8 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
                 // The watch flag is dropped: a multiRead never sets watches.
                 return new(type, GetDataRequest.Read(ref reader).Path);
             default:
-                throw new JuteFormatException(JuteError.InvalidValue, at, $"At byte {at}: operation {(int)type} cannot be part of a multi.");
+                throw new JuteFormatException(
+                    JuteError.InvalidValue, at, Invariant($"At byte {at}: operation {(int)type} cannot be part of a multi."));
         }
     }
 
@@ -128,7 +129,7 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
         int at = ahead.Position;
         ahead.ReadBufferSpan(out bool isNull);
         if (isNull)
-            throw new JuteFormatException(JuteError.InvalidValue, at, $"At byte {at}: a path is null.");
+            throw new JuteFormatException(JuteError.InvalidValue, at, Invariant($"At byte {at}: a path is null."));
     }
 
     private static void WriteOperation(in MultiOperation operation, ref JuteWriter writer)
@@ -227,7 +228,7 @@ public readonly record struct MultiResponse(IReadOnlyList<MultiResult> Results) 
             case OpCode.Error:
                 return new(type, (ErrorCode)reader.ReadInt32());
             default:
-                throw new JuteFormatException(JuteError.InvalidValue, at, $"At byte {at}: {(int)type} is not a valid multi result type.");
+                throw new JuteFormatException(JuteError.InvalidValue, at, Invariant($"At byte {at}: {(int)type} is not a valid multi result type."));
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
             return entered
                 ? new BarrierStay(context, members)
                 : throw new TimeoutException(
-                    $"{TimeoutText.After(wait)} waiting for {participants} participants to enter the double barrier {path}.");
+                    Invariant($"{TimeoutText.After(wait)} waiting for {participants} participants to enter the double barrier {path}."));
         }
         finally
         {

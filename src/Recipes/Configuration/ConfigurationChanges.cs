@@ -13,7 +13,7 @@ internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
     {
         string shown = string.Join(", ", changed.Order(StringComparer.Ordinal).Take(MaxKeys).Select(key =>
             !after.TryGetValue(key, out string? value) ? $"{key} removed" : isSecret is null ? key : $"{key} = {Show(key, value)}"));
-        return changed.Count <= MaxKeys ? shown : $"{shown} and {changed.Count - MaxKeys} more";
+        return changed.Count <= MaxKeys ? shown : Invariant($"{shown} and {changed.Count - MaxKeys} more");
     }
 
     private string Show(string key, string? value) =>

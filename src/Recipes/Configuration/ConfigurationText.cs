@@ -50,7 +50,7 @@ internal static class ConfigurationText
             // The parser's message can quote the rest of the document, including secrets.
             throw new InvalidDataException($"The data of {znode.Path} is not valid JSON: " + (string.IsNullOrWhiteSpace(text)
                 ? "it is empty. To remove all values, write {}."
-                : $"syntax error at line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}."));
+                : Invariant($"syntax error at line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}.")));
         }
         catch (Exception e) when (e is FormatException or InvalidOperationException)
         {

@@ -92,7 +92,7 @@ public sealed record ServiceInstance
         string host = UriSpec.HostOf(Address);
         int? port = Same(scheme, Uri.UriSchemeHttps) ? SslPort : Same(scheme, Uri.UriSchemeHttp) ? Port : null;
         return port is > 0 and <= ushort.MaxValue && Uri.CheckHostName(host) != UriHostNameType.Unknown
-            && Uri.TryCreate($"{scheme}://{host}:{port}", UriKind.Absolute, out Uri? uri) ? uri : null;
+            && Uri.TryCreate(Invariant($"{scheme}://{host}:{port}"), UriKind.Absolute, out Uri? uri) ? uri : null;
 
         static bool Same(string x, string y) => x.Equals(y, StringComparison.OrdinalIgnoreCase);
     }
@@ -108,7 +108,7 @@ public sealed record ServiceInstance
         };
 
         // Without a port, the URI would use the scheme's default port, which may be closed or belong to another service.
-        return port is null && any is not null ? null : $"{scheme}://{UriSpec.HostOf(Address)}:{port}";
+        return port is null && any is not null ? null : Invariant($"{scheme}://{UriSpec.HostOf(Address)}:{port}");
     }
 }
 

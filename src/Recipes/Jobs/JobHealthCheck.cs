@@ -18,9 +18,10 @@ internal sealed class JobHealthCheck(IReadOnlyList<JobRunner> runners) : IHealth
         return last?.Outcome switch
         {
             ScheduledJobOutcome.Failed => $"The run for {last.ScheduledTime:u} failed.",
-            ScheduledJobOutcome.Abandoned => $"The run for {last.ScheduledTime:u} was abandoned after {last.Attempt} attempts.",
-            _ when record.Last - now > JobRules.Tolerance => $"The last occurrence {record.Last:u} is in the future. Check the servers' clocks.",
-            _ => now - record.Next > JobRules.Tolerance ? $"The run for {record.Next:u} is overdue." : null,
+            ScheduledJobOutcome.Abandoned => Invariant($"The run for {last.ScheduledTime:u} was abandoned after {last.Attempt} attempts."),
+            _ when record.Last - now > JobRules.Tolerance =>
+                Invariant($"The last occurrence {record.Last:u} is in the future. Check the servers' clocks."),
+            _ => now - record.Next > JobRules.Tolerance ? Invariant($"The run for {record.Next:u} is overdue.") : null,
         };
     }
 

@@ -37,9 +37,9 @@ public sealed class ElectedServiceOptions : ElectionOptions
     internal override string? Violation()
     {
         if (RestartDelay < TimeSpan.Zero || RestartDelay > LongestTime)
-            return $"{nameof(RestartDelay)} must be between zero and {LongestTime.Days} days, for example \"00:00:05\" for 5 s.";
+            return Invariant($"{nameof(RestartDelay)} must be between zero and {LongestTime.Days} days, for example \"00:00:05\" for 5 s.");
         if (GracePeriod < TimeSpan.Zero || GracePeriod > LongestTime)
-            return $"{nameof(GracePeriod)} must be between zero and {LongestTime.Days} days, for example \"00:00:05\" for 5 s.";
+            return Invariant($"{nameof(GracePeriod)} must be between zero and {LongestTime.Days} days, for example \"00:00:05\" for 5 s.");
         return base.Violation();
     }
 }

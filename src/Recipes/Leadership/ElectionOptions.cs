@@ -38,7 +38,7 @@ public abstract class ElectionOptions
     {
         if (MaximumTerm <= TimeSpan.Zero || MaximumTerm > LongestTime)
         {
-            return $"{nameof(MaximumTerm)} must be positive and at most {LongestTime.Days} days, for example \"12:00:00\" for 12 hours, "
+            return Invariant($"{nameof(MaximumTerm)} must be positive and at most {LongestTime.Days} days, for example \"12:00:00\" for 12 hours, ")
                 + "or null for no limit.";
         }
 

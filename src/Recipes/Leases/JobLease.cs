@@ -86,7 +86,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
         {
             await CallerContext.Leave();
             CancellationToken lost = hold.HandleLostToken;
-            byte[] mark = Encoding.UTF8.GetBytes($"{identity} {hold.FencingToken}");
+            byte[] mark = Encoding.UTF8.GetBytes(Invariant($"{identity} {hold.FencingToken}"));
             OutcomeUnknownException? unknownOutcome = null;
             while (true)
             {

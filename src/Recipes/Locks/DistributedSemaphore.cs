@@ -95,7 +95,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     }
 
     private string Text(int count) =>
-        $"{(count == 1 ? "a lease" : $"{count} leases")} of the semaphore {LockTimeout.Describe(Name, _path)}";
+        $"{(count == 1 ? "a lease" : Invariant($"{count} leases"))} of the semaphore {LockTimeout.Describe(Name, _path)}";
 
     private ContenderQueue EntryLock(int count) => new(_context, _path / "locks", QueueRules.Mutex())
     {

@@ -51,7 +51,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
     private async Task<Hold> TryAsync(Hold write, IDisposable sessionHold, CancellationToken cancellationToken)
     {
         // Each attempt uses a new name, because the cleanup of an attempt with an unknown outcome deletes its znode by name.
-        string name = $"_c_{Guid.NewGuid():D}-{readers.Kind.BaseName}{write.Contender.Sequence:D10}";
+        string name = Invariant($"_c_{Guid.NewGuid():D}-{readers.Kind.BaseName}{write.Contender.Sequence:D10}");
         Contender contender = write.Contender with { Path = readers.Path / name, Waiter = null };
         write.Contender.Waiter?.BeginDowngrade();
         Hold? read = null;

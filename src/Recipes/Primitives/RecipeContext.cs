@@ -13,7 +13,7 @@ namespace Coordination.Recipes;
 internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger, RecipeMetrics Metrics, TimeProvider Time, bool Traces = true)
 {
     /// <summary>The default owner identity in a contender's data: the host name and process id.</summary>
-    public static readonly string DefaultIdentity = $"{Environment.MachineName}/{Environment.ProcessId}";
+    public static readonly string DefaultIdentity = Invariant($"{Environment.MachineName}/{Environment.ProcessId}");
 
     private static readonly string ProgramIdentity = ContenderIdentity.WithApplication(DefaultIdentity, Assembly.GetEntryAssembly()?.GetName().Name);
 

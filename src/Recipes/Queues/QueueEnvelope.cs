@@ -39,7 +39,7 @@ internal static class QueueEnvelope
             int length = BinaryPrimitives.ReadInt32BigEndian(rest.Span[1..]);
             rest = rest[(1 + sizeof(int))..];
             if (length < 0 || length > rest.Length)
-                throw new UnreadableValueException(znode.Path, $"the element length {length} is invalid for the size of the item");
+                throw new UnreadableValueException(znode.Path, Invariant($"the element length {length} is invalid for the size of the item"));
             elements.Add(rest[..length]);
             rest = rest[length..];
         }

@@ -71,7 +71,7 @@ internal sealed class Int32Format : ValueFormat<int>
     {
         0 => seed,
         sizeof(int) => BinaryPrimitives.ReadInt32BigEndian(znode.Data.Span),
-        int length => throw new UnreadableValueException(znode.Path, $"expected a 4-byte integer but found {length} bytes"),
+        int length => throw new UnreadableValueException(znode.Path, Invariant($"expected a 4-byte integer but found {length} bytes")),
     };
 }
 
@@ -89,6 +89,6 @@ internal sealed class Int64Format : ValueFormat<long>
     {
         0 => seed,
         sizeof(long) => BinaryPrimitives.ReadInt64BigEndian(znode.Data.Span),
-        int length => throw new UnreadableValueException(znode.Path, $"expected an 8-byte integer but found {length} bytes"),
+        int length => throw new UnreadableValueException(znode.Path, Invariant($"expected an 8-byte integer but found {length} bytes")),
     };
 }

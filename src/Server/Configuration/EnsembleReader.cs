@@ -74,8 +74,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         long id = Read(() => MyIdFile.Find(PhysicalDisk.Instance, options.DataDirectory, wanted, options.ExtendedTypes));
         if (findOwn(id) is not { } own)
             throw _rules.Invalid(
-                $"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' gives this server the id {id}, but "
-                + $"the member list has no server.{id}. Correct the id or the list");
+                Invariant($"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' gives this server the id {id}, but ")
+                + Invariant($"the member list has no server.{id}. Correct the id or the list"));
 
         if (TakeClientAddress(own, isMember: true) is { } conflict)
             throw _rules.Invalid(conflict);
@@ -106,7 +106,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
     {
         if (lines.Count > 0)
             throw new ServerConfigurationException(
-                $"{file}:{lines[0].Line}: {lines[0].Key} must be in the file that dynamicConfigFile names");
+                Invariant($"{file}:{lines[0].Line}: {lines[0].Key} must be in the file that dynamicConfigFile names"));
 
         List<PropertyEntry> entries = EditedText.ParseProperties(
             ServerConfiguration.ReadText(path, $"{file}: cannot read '{path}', which an ensemble member needs"));
@@ -114,7 +114,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         {
             if (entry.Key == "version" || !QuorumConfiguration.IsKey(entry.Key))
                 throw new ServerConfigurationException(
-                    $"{path}:{entry.Line}: {entry.Key} is not allowed in this file, which can contain only server, group and weight "
+                    Invariant($"{path}:{entry.Line}: {entry.Key} is not allowed in this file, which can contain only server, group and weight ")
                     + "lines");
         }
 
@@ -145,12 +145,12 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
 
         string conflict = $"but the member list gives this server the client address {address}. Make them match";
         if (options.PlainPort && options.Port != address.Port)
-            return $"clientPort is {options.Port}, {conflict}";
+            return Invariant($"clientPort is {options.Port}, {conflict}");
 
         IPAddress configured = options.ListenAddress;
         IPAddress listed = (address.IsWildcard ? null : _rules.ResolveClientHost(address.Host, isMember)) ?? configured;
         if (!configured.Equals(IPAddress.IPv6Any) && !configured.Equals(IPAddress.Any) && !configured.Equals(listed))
-            return $"clientPortAddress is {configured}, {conflict}";
+            return Invariant($"clientPortAddress is {configured}, {conflict}");
 
         (options.PlainPort, options.Port, options.ListenAddress) = (true, address.Port, listed);
         if (!address.IsWildcard)

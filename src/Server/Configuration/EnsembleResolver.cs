@@ -58,7 +58,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         long id = MyIdFile.Find(disk, options.DataDirectory, ensemble.MyId, options.ExtendedTypes);
         if ((members.Find(id) ?? listed.Find(id)) is not { } own)
             throw rules.Invalid(
-                $"{MyIdFile.Name} gives this server the id {id}, but the member list has no server.{id}. Correct the id or the list");
+                Invariant($"{MyIdFile.Name} gives this server the id {id}, but the member list has no server.{id}. Correct the id or the list"));
 
         if (kept is not null)
             Compare(kept, listed, file.Path, id);
@@ -78,7 +78,8 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
     private void RequireNoMember(EnsembleFile file, MembershipRules rules)
     {
         if (options.Ensemble.MyId is { } id)
-            throw rules.Invalid($"myid is {id}, but no members are listed. List them as server.N, or remove myid to run a standalone server");
+            throw rules.Invalid(
+                Invariant($"myid is {id}, but no members are listed. List them as server.N, or remove myid to run a standalone server"));
 
         // A standalone Apache server can have a myid file too, but it has no epoch files.
         string myId = Path.Combine(options.DataDirectory, MyIdFile.Name);
@@ -98,7 +99,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
     {
         if (kept.Find(id) is null)
             _warnings.Add(
-                $"{Source}: this server (server.{id}) was removed from the ensemble. It follows the leader without voting until it is "
+                Invariant($"{Source}: this server (server.{id}) was removed from the ensemble. It follows the leader without voting until it is ")
                 + "added again");
         if (kept.HasSameMembers(listed))
             return;

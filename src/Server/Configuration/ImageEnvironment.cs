@@ -89,7 +89,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
 
         EnsembleOptions ensemble = options.Ensemble;
         if (ensemble.Servers.Count == 0 && !ensemble.StandaloneEnabled)
-            ensemble.Servers[1] = EnsembleMemberOptions.Parse($"localhost:2888:3888;{options.Port}");
+            ensemble.Servers[1] = EnsembleMemberOptions.Parse(Invariant($"localhost:2888:3888;{options.Port}"));
         if (ensemble.Servers.Count > 0)
             ensemble.MyId = IdFor(options.DataDirectory, fallback: 1);
     }

@@ -24,7 +24,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         }
         catch (QuorumConfigurationException e)
         {
-            throw new ServerConfigurationException(e.Line > 0 ? $"{path}:{e.Line}: {e.Message}" : $"{path}: {e.Message}");
+            throw new ServerConfigurationException(e.Line > 0 ? Invariant($"{path}:{e.Line}: {e.Message}") : $"{path}: {e.Message}");
         }
     }
 
@@ -48,11 +48,11 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         }
 
         if (members.Members.FirstOrDefault(static member => member.Addresses.Count > 1) is { } several)
-            warn($"{source}: server.{several.Id} has more than one address. A Coordination member listens only on its first address");
+            warn(Invariant($"{source}: server.{several.Id} has more than one address. A Coordination member listens only on its first address"));
         if (voters <= 2)
-            warn($"{source}: an ensemble of {voters} voters cannot tolerate a server failure. Use at least 3");
+            warn(Invariant($"{source}: an ensemble of {voters} voters cannot tolerate a server failure. Use at least 3"));
         else if (voters % 2 == 0)
-            warn($"{source}: {voters} voters tolerate no more failures than {voters - 1}. Use an odd number");
+            warn(Invariant($"{source}: {voters} voters tolerate no more failures than {voters - 1}. Use an odd number"));
         return true;
     }
 
@@ -88,7 +88,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         foreach (QuorumMember member in members.Members.Where(static member => member.Addresses.Any(static address => address.Quorum.IsWildcard)))
         {
             warn(
-                $"{source}: server.{member.Id} has the address {member.Addresses[0].Host}. With reconfigEnabled, other members receive "
+                Invariant($"{source}: server.{member.Id} has the address {member.Addresses[0].Host}. With reconfigEnabled, other members receive ")
                 + "this list and cannot reach that address. Specify the real address, and set quorumListenOnAllIPs=true to listen on all "
                 + "interfaces");
         }
@@ -116,7 +116,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         }
 
         if (tls.Port is { } port && port != address.Port)
-            warn($"{listed}, but secureClientPort is {port}. The member list takes precedence");
+            warn(Invariant($"{listed}, but secureClientPort is {port}. The member list takes precedence"));
         tls.Port = address.Port;
         tls.ListenHost = address.IsWildcard ? null : ClientSettings.HostName(address.Host);
         tls.ListenAddress = address.IsWildcard ? tls.ListenAddress ?? WildcardAddress.Address : ResolveClientHost(address.Host, isMember);

@@ -92,7 +92,7 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         // As in Java, only the last line for each key counts, so an invalid value on an earlier line is not an error.
         foreach (PropertyEntry entry in EditedText.ParseProperties(text).AsEnumerable().Reverse().DistinctBy(static entry => entry.Key).Reverse())
         {
-            string where = $"{file}:{entry.Line}";
+            string where = Invariant($"{file}:{entry.Line}");
             if (entry.Key != "version" && QuorumConfiguration.IsKey(entry.Key))
                 members.Add(entry);
             else if (!reader.Apply(entry.Key, entry.Value, where, lines[entry.Line - 1]))

@@ -62,7 +62,7 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
 
     /// <summary>Reports that a write was rejected because of <see cref="MaxEntryBytes"/>.</summary>
     public void ReportRejection() => Report(
-        $"{PeerTrace.NameServers(FindUnidentified())} may be Apache ZooKeeper, which reads transactions of up to {MaxEntryBytes} bytes");
+        Invariant($"{PeerTrace.NameServers(FindUnidentified())} may be Apache ZooKeeper, which reads transactions of up to {MaxEntryBytes} bytes"));
 
     private void Report(string reason) => context.Report(PeerTraceKind.WriteTooLarge, -1, reason);
 

@@ -123,11 +123,11 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
     private string? FindReasonToReject(in LearnerInfo info, bool mayBeNewer) => info switch
     {
         { ProtocolVersion: null or < LearnerInfo.ApacheVersion } =>
-            $"server {info.ServerId} uses a protocol older than ZAB 1.0; upgrade it",
+            Invariant($"server {info.ServerId} uses a protocol older than ZAB 1.0; upgrade it"),
         _ when info.ServerId == context.Options.Sid =>
-            $"it identifies itself as server {info.ServerId}, which is this server's id; check the myid files",
+            Invariant($"it identifies itself as server {info.ServerId}, which is this server's id; check the myid files"),
         _ when IsNewer(info.ConfigurationVersion) && !mayBeNewer =>
-            $"server {info.ServerId} has a newer configuration than this server",
+            Invariant($"server {info.ServerId} has a newer configuration than this server"),
         _ => null,
     };
 }

@@ -506,7 +506,7 @@ internal sealed class ZabPeer : IPeer
             Election.FailToLead();
         Attempts.End(Status.IsEstablished, Now);
         if (Attempts.Failures >= FailuresBeforeWarning)
-            Context.Note(PeerTraceKind.CannotFollow, Status.Leader, $"{Attempts.Failures} attempts in a row have failed ({reason})");
+            Context.Note(PeerTraceKind.CannotFollow, Status.Leader, Invariant($"{Attempts.Failures} attempts in a row have failed ({reason})"));
     }
 
     private void Become(Role next, long leader, bool isGraceful = false)

@@ -171,10 +171,10 @@ internal sealed class LineLoggers : ILoggerFactory
 
             if (_dropped > 0)
                 Append(LogLevel.Warning, "Coordination.Server", default,
-                    $"Dropped {_dropped} log messages because standard output was not being read fast enough", null);
+                    Invariant($"Dropped {_dropped} log messages because standard output was not being read fast enough"), null);
             if (_droppedAudit > 0)
                 Append(LogLevel.Error, AuditLog.Category, default,
-                    $"Dropped {_droppedAudit} audit entries because standard output was not being read fast enough", null);
+                    Invariant($"Dropped {_droppedAudit} audit entries because standard output was not being read fast enough"), null);
             _isWriting = true;
             _lines = 0;
             _dropped = _droppedAudit = 0;

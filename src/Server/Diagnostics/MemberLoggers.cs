@@ -11,7 +11,7 @@ internal sealed class MemberLoggers(long id, ILoggerFactory factory) : ILoggerFa
         factory is null ? NullLoggerFactory.Instance : new MemberLoggers(id, factory);
 
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) => factory.CreateLogger($"{categoryName}.{id}");
+    public ILogger CreateLogger(string categoryName) => factory.CreateLogger(Invariant($"{categoryName}.{id}"));
 
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => factory.AddProvider(provider);

@@ -93,10 +93,10 @@ internal sealed partial class ServerLog
 
     public void LeadershipTransferred(long sid) => LogHandedOver(logger, sid);
 
-    public void NotListening(QuorumMember own, string reason) => LogNotListening(logger, $"server.{own.Id}={own}", reason);
+    public void NotListening(QuorumMember own, string reason) => LogNotListening(logger, Invariant($"server.{own.Id}={own}"), reason);
 
     public void Member(QuorumMember own, QuorumConfiguration members, int accepted, int current) =>
-        LogMember(logger, $"server.{own.Id}={own}", members.Members.Count, accepted, current);
+        LogMember(logger, Invariant($"server.{own.Id}={own}"), members.Members.Count, accepted, current);
 
     public void ElectionUnreachable(long sid, string reason) => LogElectionUnreachable(logger, sid, reason);
 

@@ -222,7 +222,8 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
         {
             // The outcome task can complete long after the new leader is elected, so use it only to detect a rejected transfer.
             if (await Task.WhenAny(led, outcome).ConfigureAwait(false) == outcome && (await outcome.ConfigureAwait(false)).Rejection is { } reason)
-                throw new InvalidOperationException($"Cannot transfer leadership from server {former.Id} to server {successor}: {reason}.");
+                throw new InvalidOperationException(
+                    Invariant($"Cannot transfer leadership from server {former.Id} to server {successor}: {reason}."));
             await led.ConfigureAwait(false);
         }
         finally

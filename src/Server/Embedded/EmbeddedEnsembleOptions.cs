@@ -97,12 +97,12 @@ public sealed class EmbeddedEnsembleOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(servers, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(servers, 100);
         if (Observers is < 0 or > 100)
-            throw new ServerConfigurationException($"Invalid ensemble configuration: Observers is {Observers} but must be from 0 to 100.");
+            throw new ServerConfigurationException(Invariant($"Invalid ensemble configuration: Observers is {Observers} but must be from 0 to 100."));
         if (InitLimit < 1 || SyncLimit < 1)
             throw new ServerConfigurationException("Invalid ensemble configuration: InitLimit and SyncLimit must be at least 1.");
         if (Port != 0 && Port + servers + Observers - 1 > IPEndPoint.MaxPort)
             throw new ServerConfigurationException(
-                $"Invalid ensemble configuration: {servers + Observers} consecutive ports starting at {Port} do not fit in the valid "
+                Invariant($"Invalid ensemble configuration: {servers + Observers} consecutive ports starting at {Port} do not fit in the valid ")
                 + "port range. Change Port.");
     }
 }

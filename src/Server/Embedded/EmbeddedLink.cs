@@ -22,7 +22,7 @@ public sealed class EmbeddedLink : IAsyncDisposable
     internal EmbeddedLink(IEnumerable<string> targets)
     {
         _ports = [.. targets.Select(target => new LinkPort(IPEndPoint.Parse(target), _faults))];
-        ConnectionString = string.Join(',', _ports.Select(static port => $"127.0.0.1:{port.Port}"));
+        ConnectionString = string.Join(',', _ports.Select(static port => Invariant($"127.0.0.1:{port.Port}")));
     }
 
     /// <summary>The connection string for clients that use this link. It contains one address per server.</summary>

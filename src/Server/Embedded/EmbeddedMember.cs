@@ -43,7 +43,7 @@ public sealed class EmbeddedMember
     public long Id { get; }
 
     /// <summary>The connection string for this member only. It does not change when the member restarts.</summary>
-    public string ConnectionString => $"127.0.0.1:{Port}";
+    public string ConnectionString => Invariant($"127.0.0.1:{Port}");
 
     /// <summary>The member's client port.</summary>
     public int Port => _ports[0].Port;
@@ -65,7 +65,7 @@ public sealed class EmbeddedMember
     /// graceful stop.
     /// </summary>
     /// <exception cref="InvalidOperationException">The member was never started.</exception>
-    public Task<Exception> Faulted => _faulted ?? throw new InvalidOperationException($"Server {Id} was never started.");
+    public Task<Exception> Faulted => _faulted ?? throw new InvalidOperationException(Invariant($"Server {Id} was never started."));
 
     internal LinkGate Gate { get; } = new();
 
@@ -107,7 +107,7 @@ public sealed class EmbeddedMember
     internal Task StartAsync(QuorumConfiguration members, CancellationToken cancellationToken) => DoAsync(async () =>
     {
         if (_observed.State != EmbeddedMemberState.Stopped)
-            throw new InvalidOperationException($"Server {Id} is already running.");
+            throw new InvalidOperationException(Invariant($"Server {Id} is already running."));
         ServerHost? former = Interlocked.Exchange(ref _host, null);
         if (former is not null)
             await former.DisposeAsync().ConfigureAwait(false);

@@ -42,7 +42,7 @@ internal sealed class MemberPorts(
         if (IPAddress.TryParse(host, out _))
         {
             throw new ServerConfigurationException(
-                $"{host}, the address of this server (server.{own.Id}), is not an address of this machine. Check myid and the member "
+                Invariant($"{host}, the address of this server (server.{own.Id}), is not an address of this machine. Check myid and the member ")
                 + "list, or set quorumListenOnAllIPs=true to listen on all interfaces.");
         }
 
@@ -73,7 +73,7 @@ internal sealed class MemberPorts(
         _scope.Dispose();
     }
 
-    private string HostOf(QuorumMember own) => options.ListenOnAllAddresses ? $"{WildcardAddress.Address}" : own.Addresses[0].Host;
+    private string HostOf(QuorumMember own) => options.ListenOnAllAddresses ? Invariant($"{WildcardAddress.Address}") : own.Addresses[0].Host;
 
     private async Task CheckLoopbackAsync(QuorumMember own, IPAddress[] local)
     {
@@ -125,7 +125,8 @@ internal sealed class MemberPorts(
             }
             catch (IOException e) when (e.InnerException is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
             {
-                throw new IOException($"{e.Message.TrimEnd('.')}. Check that no other running server has the id {own.Id} (myid).", e.InnerException);
+                throw new IOException(
+                    Invariant($"{e.Message.TrimEnd('.')}. Check that no other running server has the id {own.Id} (myid)."), e.InnerException);
             }
         }
     }

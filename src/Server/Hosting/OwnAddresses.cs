@@ -90,7 +90,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
             : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
 
     private static string Describe(IPAddress[] addresses) =>
-        string.Join(", ", addresses.Select(static ip => $"{ip}").Order(StringComparer.Ordinal));
+        string.Join(", ", addresses.Select(static ip => Invariant($"{ip}")).Order(StringComparer.Ordinal));
 
     /// <summary>Whether an address is local. A trial bind also detects addresses that no interface lists, such as 127.0.0.2.</summary>
     private static bool IsLocal(IPAddress address)

@@ -26,7 +26,7 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
         }
         catch (TimeoutException e)
         {
-            return Failed($"The server did not respond within {_timeout.TotalSeconds} s.", e);
+            return Failed(Invariant($"The server did not respond within {_timeout.TotalSeconds} s."), e);
         }
 
         HealthCheckResult Evaluate(ServerStatus status)

@@ -23,7 +23,7 @@ internal sealed class ReservedPort : IDisposable
         catch (SocketException e)
         {
             _socket.Dispose();
-            throw new IOException($"Failed to bind to 127.0.0.1:{port}: {e.Message}", e);
+            throw new IOException(Invariant($"Failed to bind to 127.0.0.1:{port}: {e.Message}"), e);
         }
 
         Port = ((IPEndPoint)_socket.LocalEndPoint!).Port;

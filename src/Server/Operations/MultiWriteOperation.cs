@@ -80,7 +80,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         for (int i = 0; i < operations.Count; i++)
         {
             if (!IsPossible(operations[i]))
-                throw new JuteFormatException(JuteError.InvalidValue, 0, $"Operation {i} cannot be part of a multi.");
+                throw new JuteFormatException(JuteError.InvalidValue, 0, Invariant($"Operation {i} cannot be part of a multi."));
         }
 
         return operations;

@@ -40,7 +40,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce,
         if (limit <= -1 || wanted <= limit)
             return true;
 
-        Report(quota, now, $"{quota.Path} [current {what}={wanted}, {(isHard ? "hard" : "soft")}{limitName}={limit}]");
+        Report(quota, now, Invariant($"{quota.Path} [current {what}={wanted}, {(isHard ? "hard" : "soft")}{limitName}={limit}]"));
         if (!isHard || !enforce)
             return true;
 

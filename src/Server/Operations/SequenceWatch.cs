@@ -39,9 +39,9 @@ internal sealed class SequenceWatch(List<Notice> notices)
 
         string path = parent.Length == 0 ? "/" : parent;
         notices.Add(new Notice(kind, kind == NoticeKind.SequenceExhausted
-            ? $"the sequence counter of {path} is exhausted, so sequential creates fail (error {(int)ErrorCode.NodeExists}). To reset "
+            ? Invariant($"the sequence counter of {path} is exhausted, so sequential creates fail (error {(int)ErrorCode.NodeExists}). To reset ")
               + "it, delete the znode and its children, then create it again"
-            : $"only {left} more children can be created under {path} before sequential creates fail. To reset the counter, delete the "
+            : Invariant($"only {left} more children can be created under {path} before sequential creates fail. To reset the counter, delete the ")
               + "znode and its children, then create it again"));
     }
 }

@@ -56,7 +56,7 @@ internal static class TransactionCodec
         OpCode.CreateSession => new CreateSessionTransaction(reader.ReadInt32()),
         OpCode.CloseSession => new CloseSessionTransaction(HasPaths(reader) ? reader.ReadStrings() : null),
         OpCode.Multi => ReadMulti(ref reader),
-        _ => throw Invalid(reader.Position, $"{(int)type} is not a valid transaction type"),
+        _ => throw Invalid(reader.Position, Invariant($"{(int)type} is not a valid transaction type")),
     };
 
     /// <summary>
@@ -102,5 +102,6 @@ internal static class TransactionCodec
     // Logs of old servers can contain a null ACL, which is equivalent to the open ACL.
     private static Acl[] AclOf(ref JuteReader reader) => reader.ReadAcls() is { Length: > 0 } list ? list : AclTable.OpenList;
 
-    private static JuteFormatException Invalid(int offset, string detail) => new(JuteError.InvalidValue, offset, $"At byte {offset}: {detail}.");
+    private static JuteFormatException Invalid(int offset, string detail) =>
+        new(JuteError.InvalidValue, offset, Invariant($"At byte {offset}: {detail}."));
 }

@@ -445,7 +445,7 @@ internal sealed class Replica : IPeerEvents
         }
 
         _sessions.ResumeLocal(_unfinished.ParkedOpenings());
-        _context.TraceService($"serving clients: {Status.State} in epoch {Status.Epoch}");
+        _context.TraceService(Invariant($"serving clients: {Status.State} in epoch {Status.Epoch}"));
         _gate.Open();
     }
 }

@@ -18,12 +18,12 @@ internal sealed class DataDirectoryLock : IDisposable
     public static DataDirectoryLock Take(IDisk disk, string directory)
     {
         string path = Path.Combine(directory, FileName);
-        IDisposable? taken = disk.TryLock(path, $"{Environment.ProcessId}\n");
+        IDisposable? taken = disk.TryLock(path, Invariant($"{Environment.ProcessId}\n"));
         if (taken is not null)
             return new DataDirectoryLock(taken);
 
         string holder = ReadHolder(disk, path);
-        string who = holder == $"{Environment.ProcessId}"
+        string who = holder == Invariant($"{Environment.ProcessId}")
             ? $"this process (pid {holder})"
             : holder.Length > 0 ? $"process {holder}" : "another process";
         throw new DataDirectoryLockedException(

@@ -74,7 +74,7 @@ internal sealed class EpochFiles
     public void Save(int accepted, int current)
     {
         if (accepted < Accepted || current < Current || accepted < current)
-            throw new InvalidOperationException($"Epochs {accepted} and {current} cannot follow {Accepted} and {Current}.");
+            throw new InvalidOperationException(Invariant($"Epochs {accepted} and {current} cannot follow {Accepted} and {Current}."));
 
         // Write the accepted epoch first, so that a crash cannot leave a current epoch that was never accepted.
         if (accepted != Accepted)
@@ -101,7 +101,7 @@ internal sealed class EpochFiles
         if (epoch <= Current || epoch <= _announced)
             return;
         if (epoch > Accepted)
-            throw new InvalidOperationException($"Cannot write entries of epoch {epoch}: the accepted epoch is {Accepted}.");
+            throw new InvalidOperationException(Invariant($"Cannot write entries of epoch {epoch}: the accepted epoch is {Accepted}."));
 
         // The log may have entries that recovery accepts only because of the existing file, so replace the file atomically.
         Write(AnnouncedName, epoch);
@@ -122,12 +122,12 @@ internal sealed class EpochFiles
     }
 
     private static DataDirectoryException Older(string directory, int current, Zxid last) => new(
-        $"'{Path.Combine(directory, CurrentName)}' says {current}, but the log reaches transaction {last} of epoch {last.Epoch}. One of "
+        Invariant($"'{Path.Combine(directory, CurrentName)}' says {current}, but the log reaches transaction {last} of epoch {last.Epoch}. One of ")
         + "the two is outdated or comes from another member. " + RepairAdvice.ForMember);
 
     private static DataDirectoryException Promised(string directory, int accepted, int current) => new(
-        $"'{Path.Combine(directory, AcceptedName)}' says {accepted}, which is less than the {current} in '{CurrentName}', so this member "
-        + $"could accept an outdated leader. If only '{AcceptedName}' is lost, write {current} into it. Otherwise, while the other members "
+        Invariant($"'{Path.Combine(directory, AcceptedName)}' says {accepted}, which is less than the {current} in '{CurrentName}', so this member ")
+        + Invariant($"could accept an outdated leader. If only '{AcceptedName}' is lost, write {current} into it. Otherwise, while the other members ")
         + "are serving, replace this member's data as described in docs/server/ensembles.md.");
 
     private void Write(string name, int epoch) => SmallFile.Replace(

@@ -40,7 +40,7 @@ internal static class MyIdFile
         if (SmallFile.TryRead(disk, path) is { } text && Parse(path, text, extendedTypes) is var owner && owner != id)
         {
             throw new DataDirectoryException(
-                $"This server is configured with id {id}, but '{path}' says that the data directory belongs to server {owner}. Give each "
+                Invariant($"This server is configured with id {id}, but '{path}' says that the data directory belongs to server {owner}. Give each ")
                 + "member its own directory.");
         }
 
@@ -62,7 +62,7 @@ internal static class MyIdFile
         if (extendedTypes && id > MaxWithExtendedTypes)
         {
             throw new DataDirectoryException(
-                $"'{path}' contains the id {id}, but with extendedTypesEnabled the maximum is {MaxWithExtendedTypes}, because session "
+                Invariant($"'{path}' contains the id {id}, but with extendedTypesEnabled the maximum is {MaxWithExtendedTypes}, because session ")
                 + "ids store it in one byte.");
         }
 

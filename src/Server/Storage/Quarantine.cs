@@ -126,7 +126,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         if (free < needed)
         {
             throw new DataDirectoryException(
-                $"Accepting the loss needs {needed} bytes for a copy of the data that stays in '{directory}', but only {free} are free. "
+                Invariant($"Accepting the loss needs {needed} bytes for a copy of the data that stays in '{directory}', but only {free} are free. ")
                 + "Nothing was changed. Free some space and start the member again.");
         }
     }

@@ -21,7 +21,7 @@ internal class StorageException : Exception
 internal class DiskException : StorageException
 {
     public DiskException(string call, string path, int errno, string reason)
-        : base($"{call} of '{path}' failed: {reason} (error {errno})")
+        : base(Invariant($"{call} of '{path}' failed: {reason} (error {errno})"))
     {
         Call = call;
         Path = path;
@@ -88,10 +88,10 @@ internal sealed class DataDirectoryException(string message, string? damage = nu
 
 /// <summary>A log file is damaged in a way that no interrupted write explains.</summary>
 internal sealed class CorruptLogException(string path, long offset, string reason, string advice)
-    : StorageException($"Transaction log '{path}' is damaged at offset {offset}: {reason}. {advice}")
+    : StorageException(Invariant($"Transaction log '{path}' is damaged at offset {offset}: {reason}. {advice}"))
 {
     /// <inheritdoc/>
-    public override string Damage => $"the transaction log '{Path}' is damaged at offset {Offset}: {Reason}";
+    public override string Damage => Invariant($"the transaction log '{Path}' is damaged at offset {Offset}: {Reason}");
 
     public string Path { get; } = path;
 
@@ -103,10 +103,10 @@ internal sealed class CorruptLogException(string path, long offset, string reaso
 
 /// <summary>A snapshot cannot be read.</summary>
 internal sealed class CorruptSnapshotException(string path, long offset, string reason)
-    : StorageException($"Snapshot '{path}' cannot be read at offset {offset}: {reason}")
+    : StorageException(Invariant($"Snapshot '{path}' cannot be read at offset {offset}: {reason}"))
 {
     /// <inheritdoc/>
-    public override string Damage => $"the snapshot '{Path}' cannot be read at offset {Offset}: {Reason}";
+    public override string Damage => Invariant($"the snapshot '{Path}' cannot be read at offset {Offset}: {Reason}");
 
     public string Path { get; } = path;
 

@@ -135,7 +135,7 @@ internal sealed class StorageRecovery
         notes.AddRange(scan.Skipped.DistinctBy(static damage => damage.Path).Select(UnneededDamage));
         if (scan.Repeats > 0)
             notes.Add(
-                $"Skipped {scan.Repeats} duplicate transactions in the logs. Apache ZooKeeper can leave such duplicates "
+                Invariant($"Skipped {scan.Repeats} duplicate transactions in the logs. Apache ZooKeeper can leave such duplicates ")
                 + "(ZOOKEEPER-4712).");
         return new StorageRecovery(snapshots, log, choice, scan, notes)
         {
@@ -193,7 +193,7 @@ internal sealed class StorageRecovery
                 disk.Delete(path);
             else
                 Cut(disk, path, verdict.Offset);
-            _notes.Add($"Truncated '{path}' at offset {verdict.Offset}, where a write was interrupted: {verdict.Reason}.");
+            _notes.Add(Invariant($"Truncated '{path}' at offset {verdict.Offset}, where a write was interrupted: {verdict.Reason}."));
         }
 
         foreach ((string path, long offset) in _scan.ChangedMarkers)
@@ -201,7 +201,7 @@ internal sealed class StorageRecovery
             using IDiskFile file = disk.Open(path, DiskOpenMode.ReadWrite);
             file.Write([LogRecord.EndMarker], offset);
             file.Sync();
-            _notes.Add($"Repaired a damaged end marker in '{path}' at offset {offset}. Its record is intact.");
+            _notes.Add(Invariant($"Repaired a damaged end marker in '{path}' at offset {offset}. Its record is intact."));
         }
 
         foreach (string path in _scan.Empty)

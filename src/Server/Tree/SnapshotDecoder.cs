@@ -22,7 +22,7 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
     {
         int count = input.ReadInt32();
         if (count < 0)
-            throw Invalid($"invalid session count {count}");
+            throw Invalid(Invariant($"invalid session count {count}"));
 
         // Do not preallocate from the count, which may be damaged.
         var sessions = new List<PersistedSession>();

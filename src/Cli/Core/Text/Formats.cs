@@ -10,14 +10,14 @@ internal static class Formats
     public static string Hex(long value) => $"0x{value:x}";
 
     /// <summary>Formats a count with its noun, such as <c>1,200 znodes</c>.</summary>
-    public static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
+    public static string Count(long count, string noun) => Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
     public static string Bytes(long bytes) => bytes switch
     {
-        < 1 << 10 => $"{bytes} B",
-        < 1 << 20 => $"{bytes / 1024.0:0.#} KiB",
-        < 1 << 30 => $"{bytes / 1048576.0:0.#} MiB",
-        _ => $"{bytes / 1073741824.0:0.#} GiB",
+        < 1 << 10 => Invariant($"{bytes} B"),
+        < 1 << 20 => Invariant($"{bytes / 1024.0:0.#} KiB"),
+        < 1 << 30 => Invariant($"{bytes / 1048576.0:0.#} MiB"),
+        _ => Invariant($"{bytes / 1073741824.0:0.#} GiB"),
     };
 
     /// <summary>Formats a time as ISO 8601 in UTC.</summary>
@@ -28,11 +28,11 @@ internal static class Formats
     /// <summary>Formats a duration with its two largest units, such as <c>3m 20s</c>.</summary>
     public static string Duration(TimeSpan span) => span.TotalSeconds switch
     {
-        < 1 => $"{Math.Max(0, (int)span.TotalMilliseconds)}ms",
-        < 60 => $"{span.Seconds}s",
-        < 3600 => $"{span.Minutes}m {span.Seconds}s",
-        < 86400 => $"{span.Hours}h {span.Minutes}m",
-        _ => $"{span.Days}d {span.Hours}h",
+        < 1 => Invariant($"{Math.Max(0, (int)span.TotalMilliseconds)}ms"),
+        < 60 => Invariant($"{span.Seconds}s"),
+        < 3600 => Invariant($"{span.Minutes}m {span.Seconds}s"),
+        < 86400 => Invariant($"{span.Hours}h {span.Minutes}m"),
+        _ => Invariant($"{span.Days}d {span.Hours}h"),
     };
 
     /// <summary>Parses <c>500ms</c>, <c>30s</c>, <c>5m</c>, <c>1h30m</c>, <c>7d</c>, <c>00:00:30</c> or a number of seconds.</summary>

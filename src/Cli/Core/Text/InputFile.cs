@@ -92,7 +92,7 @@ internal static class InputFile
         catch (JsonException e)
         {
             string problem = IsTooDeep(text) ? $"is nested deeper than the limit of {MaxJsonDepth} levels" : "is not valid JSON";
-            throw CliException.Usage($"{name} {problem}: see line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}.", e);
+            throw CliException.Usage(Invariant($"{name} {problem}: see line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}."), e);
         }
         catch (OutOfMemoryException e)
         {
@@ -138,6 +138,6 @@ internal static class InputFile
     }
 
     private static CliException TooLarge(string name, int limit) =>
-        CliException.Usage($"{name} is larger than the limit of {limit:N0} bytes."
+        CliException.Usage(Invariant($"{name} is larger than the limit of {limit:N0} bytes.")
             + (limit < DefaultLimit && limit == MemoryLimit ? " The limit is that low because this process has little memory." : ""));
 }

@@ -52,5 +52,5 @@ internal sealed class ProgressLine : IDisposable
         }
     }
 
-    private string Format(long count) => _inBytes ? Formats.Bytes(count) : $"{count:N0}";
+    private string Format(long count) => _inBytes ? Formats.Bytes(count) : Invariant($"{count:N0}");
 }

@@ -68,13 +68,14 @@ internal sealed class SequenceCounters(long maxSteps)
         if (raised < _behind.Count)
         {
             call.Output.Warning(
-                (skips ? "" : $"Sequence counters are raised by at most {maxSteps:N0} in total. ")
+                (skips ? "" : Invariant($"Sequence counters are raised by at most {maxSteps:N0} in total. "))
                 + $"New sequential znodes can collide with existing ones, and then fail until those are deleted, under: {Names(_behind[raised..])}");
             _behind.RemoveRange(raised, _behind.Count - raised);
         }
 
         if (raised > 0)
-            call.Output.Note($"Sequence counters must advance by {Steps:N0} to pass the numbers of existing children, under: {Names(_behind)}");
+            call.Output.Note(
+                Invariant($"Sequence counters must advance by {Steps:N0} to pass the numbers of existing children, under: {Names(_behind)}"));
 
         static string Names(List<(ZnodePath Parent, long Steps)> counters) =>
             ZnodeOptions.Some([.. counters.Select(static counter => counter.Parent.Value)]);

@@ -62,7 +62,7 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
             }
             catch (CliException e)
             {
-                throw CliException.Usage($"{name}, znode {znodes.Count + 1}: {e.Message}", e);
+                throw CliException.Usage(Invariant($"{name}, znode {znodes.Count + 1}: {e.Message}"), e);
             }
         }
 

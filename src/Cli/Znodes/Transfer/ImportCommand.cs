@@ -60,8 +60,8 @@ internal sealed class ImportCommand : CliCommand
         (int updated, int skipped) = overwrite ? (different.Length, 0) : (0, different.Length);
         call.Output.Result(
             new { export.Root, Created = plan.Missing.Count, Updated = updated, Skipped = skipped, plan.Unchanged, DryRun = dryRun },
-            $"{(dryRun ? "Would import" : "Imported")} {export.Root}: {plan.Missing.Count:N0} created, {updated:N0} updated, {skipped:N0} skipped, "
-                + $"{plan.Unchanged:N0} unchanged.");
+            Invariant($"{(dryRun ? "Would import" : "Imported")} {export.Root}: {plan.Missing.Count:N0} created, {updated:N0} updated, {skipped:N0} skipped, ")
+                + Invariant($"{plan.Unchanged:N0} unchanged."));
         return ExitCodes.Success;
     }
 
@@ -107,7 +107,7 @@ internal sealed class ImportCommand : CliCommand
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {
             call.Output.Note(
-                $"Stopped after {writer.Applied:N0} of {Formats.Count(writes.Count, "write")}. Run the import again to continue.");
+                Invariant($"Stopped after {writer.Applied:N0} of {Formats.Count(writes.Count, "write")}. Run the import again to continue."));
             throw;
         }
         finally

@@ -158,7 +158,7 @@ internal sealed class ImportPlan
             throw CliException.Usage($"{znode.Path} belongs to the server. Nothing was imported.");
         if (SizeOf(znode) > _settings.RequestLimit)
         {
-            throw CliException.Usage($"The value of {znode.Path} has {znode.Data.Length:N0} bytes, which exceeds the request limit. "
+            throw CliException.Usage(Invariant($"The value of {znode.Path} has {znode.Data.Length:N0} bytes, which exceeds the request limit. ")
                 + "Nothing was imported. If the servers allow larger requests, pass --max-request-size.");
         }
     }

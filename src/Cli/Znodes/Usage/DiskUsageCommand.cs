@@ -34,7 +34,8 @@ internal sealed class DiskUsageCommand : CliCommand
         {
             call.Output.Table(
                 ["SIZE", "ZNODES", "PATH"],
-                sizes.Subtrees.Select(static IReadOnlyList<string?> (size) => [Formats.Bytes(size.Bytes), $"{size.Znodes:N0}", size.Path.Value]));
+                sizes.Subtrees.Select(
+                    static IReadOnlyList<string?> (size) => [Formats.Bytes(size.Bytes), Invariant($"{size.Znodes:N0}"), size.Path.Value]));
         }
 
         return ZnodeOptions.ReportUnreadable(sizes.Unreadable);

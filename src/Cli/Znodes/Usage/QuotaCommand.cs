@@ -38,7 +38,7 @@ internal abstract class QuotaCommand : CliCommand
         call.Output.Table(
             ["PATH", "ZNODES", "LIMIT", "SIZE", "LIMIT"],
             quotas.Select(static IReadOnlyList<string?> (quota) =>
-                [quota.Path.Value, .. ToCells(quota.Znodes, static count => $"{count:N0}"), .. ToCells(quota.Bytes, Formats.Bytes)]));
+                [quota.Path.Value, .. ToCells(quota.Znodes, static count => Invariant($"{count:N0}")), .. ToCells(quota.Bytes, Formats.Bytes)]));
     }
 
     /// <summary>Runs the command. The client has no chroot, and <paramref name="path"/> includes the connection's chroot.</summary>

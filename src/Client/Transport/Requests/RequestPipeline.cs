@@ -105,7 +105,8 @@ internal sealed class RequestPipeline(
         {
             // An oversized request would make the server close the connection and fail all other calls. Internal requests are always short.
             connection.Output.Truncate(mark);
-            completions.Fail(request, RequestFailure.TooLarge, $"Its size of {length} bytes exceeds MaxRequestSize ({options.MaxRequestSize}). "
+            completions.Fail(
+                request, RequestFailure.TooLarge, Invariant($"Its size of {length} bytes exceeds MaxRequestSize ({options.MaxRequestSize}). ")
                 + "Send less data, or increase both MaxRequestSize and the servers' jute.maxbuffer.");
             return;
         }
@@ -264,5 +265,5 @@ internal sealed class RequestPipeline(
     private void FailInterrupted(PendingRequest request, string reason) => completions.Fail(
         request,
         request.NeedsQuorum ? RequestFailure.OutcomeUnknown : RequestFailure.Unavailable,
-        $"The connection was lost {request.TimesSent} time(s): {reason}.");
+        Invariant($"The connection was lost {request.TimesSent} time(s): {reason}."));
 }

@@ -37,7 +37,7 @@ internal sealed record InstanceReport(
     {
         ConfigurationWarning[] all = [.. warnings?.OfType<ConfigurationWarning>() ?? []];
         if (all.Length > MaxWarnings)
-            all = [.. all[..(MaxWarnings - 1)], new("", $"The instance's log has {all.Length - MaxWarnings + 1} more warnings.")];
+            all = [.. all[..(MaxWarnings - 1)], new("", Invariant($"The instance's log has {all.Length - MaxWarnings + 1} more warnings."))];
         return [.. all.Select(static warning => new ConfigurationWarning(Clean(warning.Key), Clean(warning.Message)))];
     }
 

@@ -165,7 +165,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
             throw new ArgumentException($"The message has more than {MaxMessageLength} characters.", nameof(message));
 
         await CallerContext.Leave();
-        message ??= plan.Revision is { } revision ? $"Roll back to revision {revision}" : null;
+        message ??= plan.Revision is { } revision ? Invariant($"Roll back to revision {revision}") : null;
         return await new ConfigurationTransaction(_client, this, plan, new(_client)).CommitAsync(message, cancellationToken);
     }
 
@@ -231,8 +231,8 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         List<ConfigurationRevision> kept = await _history.ListAsync(stored, cancellationToken);
         if (!kept.Exists(entry => entry.Number == revision))
         {
-            string range = kept.Count == 0 ? "The history is empty." : $"The history has revisions {kept[^1].Number} to {kept[0].Number}.";
-            throw new CoordinationException(ErrorCode.NoNode, $"There is no revision {revision} of {Root}. {range}", Root);
+            string range = kept.Count == 0 ? "The history is empty." : Invariant($"The history has revisions {kept[^1].Number} to {kept[0].Number}.");
+            throw new CoordinationException(ErrorCode.NoNode, Invariant($"There is no revision {revision} of {Root}. {range}"), Root);
         }
 
         List<ConfigurationRevision> later = kept.FindAll(entry => entry.Number > revision);
@@ -240,7 +240,8 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         if (crossesGap && !force)
         {
             throw new CoordinationException(
-                ErrorCode.BadVersion, $"{Root} has writes after revision {revision} that are not in the history. To proceed, force the rollback.", Root);
+                ErrorCode.BadVersion, Invariant(
+                    $"{Root} has writes after revision {revision} that are not in the history. To proceed, force the rollback."), Root);
         }
 
         long[] changes = [.. later.Where(static entry => entry.Kind == ConfigurationRevisionKind.Change).Select(static entry => entry.Number)];

@@ -35,7 +35,7 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
 
             problem = $"Clients that may no longer read {newest.Znode} can still read its old value in {newest.Revision}.";
             int purged = await new ConfigurationHistory(client, root).TrimThroughAsync(newest.Revision, cancellationToken);
-            return $"Purged {purged} {(purged == 1 ? "revision" : "revisions")} of {root}, "
+            return Invariant($"Purged {purged} {(purged == 1 ? "revision" : "revisions")} of {root}, ")
                 + $"because an old value of {newest.Znode} was less protected than that znode is now.";
         }
         catch (CoordinationException e)

@@ -45,7 +45,7 @@ internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, Histo
         && (stored.Znodes.Count != State.ZnodeCount
             || stored.Znodes.Values.Any(znode => znode.Stat.Mzxid > State.BasedOn && znode.Stat.Mzxid != Stat?.Mzxid));
 
-    public ZnodePath PathOf(long revision) => Path / FormattableString.Invariant($"{revision:D10}");
+    public ZnodePath PathOf(long revision) => Path / Invariant($"{revision:D10}");
 }
 
 [JsonSerializable(typeof(HistoryState))]

@@ -32,7 +32,7 @@ internal static class ConnectionCommands
     public static string TextOf(IPEndPoint address)
     {
         string host = AddressRange.TextOf(address.Address);
-        return host.Contains(':', StringComparison.Ordinal) ? $"/[{host}]:{address.Port}" : $"/{host}:{address.Port}";
+        return host.Contains(':', StringComparison.Ordinal) ? Invariant($"/[{host}]:{address.Port}") : Invariant($"/{host}:{address.Port}");
     }
 
     private static string Describe(ConnectedClient client, ConnectedClient requester, bool brief)

@@ -33,21 +33,22 @@ internal static class DiagCommand
         {
             string level = problem.Level == LogLevel.Warning ? "warning" : "error";
             long age = Math.Max(0, now - problem.LoggedAt);
-            yield return ($"log.{index}", string.Create(CultureInfo.InvariantCulture, $"{level}\t{problem.EventId}\t{age}\t{problem.Text}"));
+            yield return (
+                Invariant($"log.{index}"), string.Create(CultureInfo.InvariantCulture, $"{level}\t{problem.EventId}\t{age}\t{problem.Text}"));
         }
     }
 
     private static IEnumerable<(string Key, string Value)> Ensemble(ZabPeer peer, CommandContext server)
     {
-        yield return ("id", $"{peer.Options.Sid}");
+        yield return ("id", Invariant($"{peer.Options.Sid}"));
         if ((peer.Membership.Committed.Find(peer.Options.Sid) ?? server.Options.Ensemble.Own) is { } own)
-            yield return ("own_address", $"{own.Addresses[0].Quorum}:{own.Addresses[0].ElectionPort}");
+            yield return ("own_address", Invariant($"{own.Addresses[0].Quorum}:{own.Addresses[0].ElectionPort}"));
         if (server.Endpoint is { } endpoint)
-            yield return ("client_port", $"{endpoint.Port}");
+            yield return ("client_port", Invariant($"{endpoint.Port}"));
         if (peer.Guard.Identity is { IsCommitted: true } identity)
             yield return ("ensemble_id", identity.Id.ToString("N"));
         foreach (QuorumMember member in peer.Membership.Committed.Members)
-            yield return ($"member.{member.Id}", member.Addresses[0].Election.ToString());
+            yield return (Invariant($"member.{member.Id}"), member.Addresses[0].Election.ToString());
 
         // Unlike the metrics, this list includes servers that follow the leader but are not members yet.
         if (peer.LeaderStatistics is not null)
@@ -62,12 +63,12 @@ internal static class DiagCommand
         if (check.LoopbackProblem is { } problem)
             yield return ("loopback_address", problem);
         foreach ((long server, string text) in check.Duplicates.Read())
-            yield return ($"duplicate_id.{server}", text);
+            yield return (Invariant($"duplicate_id.{server}"), text);
         foreach (VoterStatus voter in check.Read())
         {
-            yield return ($"peer.{voter.Server}", $"{voter.Verdict.ToString().ToLowerInvariant()}\t{voter.Reason}".TrimEnd());
+            yield return (Invariant($"peer.{voter.Server}"), $"{voter.Verdict.ToString().ToLowerInvariant()}\t{voter.Reason}".TrimEnd());
             foreach ((string setting, string text) in voter.Differences)
-                yield return ($"differs.{voter.Server}.{setting}", text);
+                yield return (Invariant($"differs.{voter.Server}.{setting}"), text);
         }
     }
 

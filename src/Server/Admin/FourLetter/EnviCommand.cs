@@ -29,9 +29,9 @@ internal static class EnviCommand
         ("user.name", Environment.UserName),
         ("user.home", Environment.GetFolderPath(Environment.SpecialFolder.UserProfile)),
         ("user.dir", CurrentDirectory()),
-        ("os.memory.free", $"{(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - GC.GetTotalMemory(false)) >> 20}MB"),
-        ("os.memory.max", $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20}MB"),
-        ("os.memory.total", $"{GC.GetTotalMemory(false) >> 20}MB"),
+        ("os.memory.free", Invariant($"{(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - GC.GetTotalMemory(false)) >> 20}MB")),
+        ("os.memory.max", Invariant($"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20}MB")),
+        ("os.memory.total", Invariant($"{GC.GetTotalMemory(false) >> 20}MB")),
     ];
 
     private static string Architecture => RuntimeInformation.OSArchitecture switch

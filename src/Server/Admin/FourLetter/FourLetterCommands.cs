@@ -103,7 +103,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             "cons" => ConnectionCommands.Write(client, traffic, brief: false),
             "crst" => [ResetConnections(traffic)],
             "diag" => [DiagCommand.Write(context, StatusCollector.Collect(context, traffic))],
-            "dirs" => [$"datadir_size: {outside!.DataBytes}\nlogdir_size: {outside.LogBytes}\n"],
+            "dirs" => [Invariant($"datadir_size: {outside!.DataBytes}\nlogdir_size: {outside.LogBytes}\n")],
             "dump" => traffic.Share("dump", () => SessionDumpCommand.Write(context, traffic)),
             "envi" => [EnviCommand.Write()],
             "gtmk" => [context.TraceMask.Value.ToString(CultureInfo.InvariantCulture)],
@@ -119,7 +119,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             SetTraceMask => [SetMask(argument)],
             "wchc" => WatchCommands.ByConnection(context),
             "wchp" => WatchCommands.ByPath(context),
-            "wchs" => [$"{context.WatchingConnections} connections watching {context.Watches.DataPathCount} paths\nTotal watches:{context.Watches.DataCount}\n"],
+            "wchs" => [Invariant($"{context.WatchingConnections} connections watching {context.Watches.DataPathCount} paths\nTotal watches:{context.Watches.DataCount}\n")],
             YieldLeadership => [EnsembleCommands.YieldLeadership(context)],
             _ => throw new InvalidOperationException($"The four-letter command {name} has no handler."),
         };

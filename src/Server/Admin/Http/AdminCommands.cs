@@ -113,7 +113,7 @@ internal static class AdminCommands
         ? null
         : string.Concat(JavaProperties.Parse(text).Select(entry => QuorumConfiguration.IsKey(entry.Key) ? $"{entry.Key}={entry.Value}\n"
             : ServerSettings.Find(entry.Key) is { } setting ? $"{entry.Key}={setting.Show(options)}\n"
-            : $"# line {entry.Line}: a key without effect\n"));
+            : Invariant($"# line {entry.Line}: a key without effect\n")));
 
     /// <summary>Lists the environment, and each setting as <c>zookeeper.KEY</c>. <see cref="ServerSetting.Show"/> masks secrets.</summary>
     private static Fields SystemProperties(CommandCall call) => EnviCommand.Properties()

@@ -31,7 +31,7 @@ internal static class AdminEnsembleCommands
         ("current_config",
             from member in call.Server.Ensemble?.Membership.Committed.Members ?? []
             where member.IsParticipant
-            select ($"{member.Id}", (object?)AdminCommands.Nested(
+            select (Invariant($"{member.Id}"), (object?)AdminCommands.Nested(
                 ("server_addresses", member.Addresses.Select(static address => $"{address.Quorum}")),
                 ("election_addresses", member.Addresses.Select(static address => $"{address.Election}")),
                 ("client_address", $"{member.ClientAddress}"),
@@ -74,7 +74,7 @@ internal static class AdminEnsembleCommands
         ("all_reachable_addresses", new[] { $"{address}" }),
         ("one", $"{address}"),
         ("reachable_address", $"{address}"),
-        ("wildcard_addresses", new[] { $"0.0.0.0:{address.Port}" }),
+        ("wildcard_addresses", new[] { Invariant($"0.0.0.0:{address.Port}") }),
         ("all_ports", new[] { address.Port }),
         ("all_host_strings", new[] { address.Host }),
         ("all_reachable_addresses_or_all", new[] { $"{address}" }),

@@ -50,7 +50,7 @@ internal static class AdminListings
     public static Fields WatchesByPath(CommandCall call) =>
         [("path_to_session_ids", WatchCommands.SessionsByPath(call.Server).Select(static pair => (pair.Path, (object?)pair.Sessions)))];
 
-    private static (string Name, object? Value) Entry(long key, object values) => ($"{key}", values);
+    private static (string Name, object? Value) Entry(long key, object values) => (Invariant($"{key}"), values);
 
     private static Fields Connection(ConnectedClient client, bool brief)
     {

@@ -23,7 +23,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
     public static bool IsUnavailable(Exception error) => error is TimeoutException or InvalidOperationException;
 
     public static string Explain(Exception error) => error is TimeoutException
-        ? $"The server did not respond within {Timeout.TotalSeconds} s. Its event loop or its disk may be stuck."
+        ? Invariant($"The server did not respond within {Timeout.TotalSeconds} s. Its event loop or its disk may be stuck.")
         : error.Message;
 
     public Task HandleAsync(HttpContext context)

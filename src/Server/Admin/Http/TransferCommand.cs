@@ -68,8 +68,8 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
         return outcome switch
         {
             { Successor: { } successor } when target is null || successor == target => null,
-            { Successor: { } successor } => $"The members held an election, and member {successor} won it",
-            { Rejection: { } rejection } when target is not null => $"Member {target} cannot take over: {rejection}",
+            { Successor: { } successor } => Invariant($"The members held an election, and member {successor} won it"),
+            { Rejection: { } rejection } when target is not null => Invariant($"Member {target} cannot take over: {rejection}"),
             { Rejection: not null } => "No follower can take over. One must be connected and up to date, and none may be an Apache server",
             _ => "No other member took over in time",
         };

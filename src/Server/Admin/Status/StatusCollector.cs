@@ -67,7 +67,7 @@ internal static class StatusCollector
             + "all clients of the old ensemble have stopped, run 'coordination end-hold'.",
         { RefusesWrites: true } => "Writes are rejected because free disk space is below the reserve.",
         { Metrics.SyncBeganAt: not 0 and var began } when Stopwatch.GetElapsedTime(began) >= StuckSync =>
-            $"An fsync of the transaction log has been running for more than {StuckSync.TotalSeconds} s.",
+            Invariant($"An fsync of the transaction log has been running for more than {StuckSync.TotalSeconds} s."),
         _ => null,
     };
 

@@ -63,7 +63,8 @@ internal sealed class DumpLine : IDisposable
     {
         _json?.WriteNumber(name, value);
         bool isDate = value is >= 0 and < 253402300800000;
-        return AppendValue(name, isDate ? DateTimeOffset.FromUnixTimeMilliseconds(value).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture) : $"{value}");
+        return AppendValue(name, isDate ? DateTimeOffset.FromUnixTimeMilliseconds(value).ToString(
+            "yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture) : Invariant($"{value}"));
     }
 
     public DumpLine AddData(byte[]? data)

@@ -27,8 +27,8 @@ public sealed partial class CoordinationServerOptions
         report.Require(EffectiveMinSessionTimeout >= TimeSpan.FromMilliseconds(1), "minSessionTimeout must be at least 1 ms");
         report.Require(
             EffectiveMinSessionTimeout <= EffectiveMaxSessionTimeout,
-            $"minSessionTimeout ({EffectiveMinSessionTimeout.TotalMilliseconds} ms) must not exceed maxSessionTimeout "
-            + $"({EffectiveMaxSessionTimeout.TotalMilliseconds} ms)");
+            Invariant($"minSessionTimeout ({EffectiveMinSessionTimeout.TotalMilliseconds} ms) must not exceed maxSessionTimeout ")
+            + Invariant($"({EffectiveMaxSessionTimeout.TotalMilliseconds} ms)"));
         report.Require(EffectiveMaxSessionTimeout.TotalMilliseconds <= int.MaxValue, "maxSessionTimeout must be at most 2147483647 ms");
         report.Require(MaxEphemeralBytes is null or >= 1024, "coordination.maxEphemeralBytesPerSession must be at least 1024, or -1");
         report.Require(DiskReserve is null or >= 0, "coordination.diskReserveInKb must be 0 or more, or -1");

@@ -34,7 +34,7 @@ internal sealed class JaasConfiguration
         {
             words.Expect("{");
             while (words.NextRequired() is { } module && module != "}")
-                configuration._modules.Add(new JaasLoginModule(section, module, $"{file}:{words.Line}", ReadOptions(words, properties)));
+                configuration._modules.Add(new JaasLoginModule(section, module, Invariant($"{file}:{words.Line}"), ReadOptions(words, properties)));
             words.Expect(";");
         }
 
@@ -136,6 +136,6 @@ internal sealed class JaasConfiguration
             _at = end;
         }
 
-        private ServerConfigurationException Malformed(string what) => new($"{file}:{Line}: invalid JAAS file: {what}");
+        private ServerConfigurationException Malformed(string what) => new(Invariant($"{file}:{Line}: invalid JAAS file: {what}"));
     }
 }

@@ -67,7 +67,7 @@ internal sealed partial class KerberosNameRules
         int count = Number(rule.Groups["count"]);
         string format = rule.Groups["format"].Value;
         if (Placeholder().Matches(format).Any(found => found.Groups["index"].Length is 0 or > 9 || Number(found.Groups["index"]) > count))
-            throw new FormatException($"its format can use only $0 to ${count}");
+            throw new FormatException(Invariant($"its format can use only $0 to ${count}"));
 
         Regex? filter = rule.Groups["filter"] is { Success: true } test ? JavaPattern.Compile(test.Value, isWhole: true) : null;
         Regex? from = rule.Groups["from"] is { Success: true } search ? JavaPattern.Compile(search.Value, isWhole: false) : null;

@@ -90,7 +90,7 @@ internal static class AdminSettings
         foreach ((int index, string user) in admin.Users.Index())
         {
             report.Require(IsUser(user, options.Security),
-                $"entry {index + 1} of coordination.adminUsers must be super, digest:user:hash (not a password) or x509:subject (no "
+                Invariant($"entry {index + 1} of coordination.adminUsers must be super, digest:user:hash (not a password) or x509:subject (no ")
                 + "space after a comma). Separate the entries with semicolons");
         }
 

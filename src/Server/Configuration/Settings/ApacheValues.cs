@@ -40,10 +40,10 @@ internal static class ApacheValues
                 return "yes";
             case "autopurge.snapRetainCount" or "autopurge.purgeInterval" or "maxClientCnxns" or "clientPortListenBacklog"
                 or "connectToLearnerMasterLimit" or "observerMasterPort":
-                return isNumber && number < setting.Bounds.Min ? $"{setting.Bounds.Min}" : null;
+                return isNumber && number < setting.Bounds.Min ? Invariant($"{setting.Bounds.Min}") : null;
             case "snapCount" or "maxCnxns" or "globalOutstandingLimit" or "jute.maxbuffer" or "preAllocSize" or "fsync.warningthresholdms"
                 when isNumber:
-                return $"{Math.Clamp(number, setting.Bounds.Min, setting.Bounds.Max)}";
+                return Invariant($"{Math.Clamp(number, setting.Bounds.Min, setting.Bounds.Max)}");
             case var _ when !IsSystemProperty(setting):
                 return null;
             default:

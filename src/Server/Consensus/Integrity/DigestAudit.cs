@@ -95,7 +95,7 @@ internal sealed class DigestAudit(
         if (!_isRunning)
         {
             string reported = string.Join(", ", _responses.Select(
-                response => $"server {response.Key} has {response.Value.Digest:x}{(_copies.Contains(response.Key) ? " (a copy)" : "")}"));
+                response => Invariant($"server {response.Key} has {response.Value.Digest:x}{(_copies.Contains(response.Key) ? " (a copy)" : "")}")));
             context.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {reported}");
         }
 

@@ -46,7 +46,7 @@ internal sealed class LeaderCheck(
 
         // The leader's epoch is outdated. Refuse it, but still accept later votes for it: it may simply have been deposed a moment ago.
         return ReportRejection(
-            $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
+            Invariant($"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}"));
     }
 
     /// <summary>Before synchronization, checks that the quarantine folder has space if the local files must be moved there.</summary>

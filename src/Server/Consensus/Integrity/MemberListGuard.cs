@@ -61,6 +61,6 @@ internal sealed class MemberListGuard(
 
         context.Report(PeerTraceKind.OtherEnsembleServes, sid, "it serves another ensemble");
         guard.IsTrusted = false;
-        becomeLooking($"server {sid} serves another ensemble");
+        becomeLooking(Invariant($"server {sid} serves another ensemble"));
     }
 }

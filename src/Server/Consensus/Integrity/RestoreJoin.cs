@@ -32,7 +32,7 @@ internal sealed class RestoreJoin(
             && notification.Zxid == log.History.Last && membership.IsVoter(sid))
         {
             guard.IsTrusted = true;
-            becomeLooking($"server {sid} was restored first and has not led yet");
+            becomeLooking(Invariant($"server {sid} was restored first and has not led yet"));
         }
     }
 }

@@ -99,7 +99,7 @@ internal sealed class VoteFilter(
         {
             election.Missing = null;
             context.Note(PeerTraceKind.NoQuorum, -1,
-                $"no response from {PeerTrace.NameServers(silent)} for {context.Options.ElectionTimeout} ms");
+                Invariant($"no response from {PeerTrace.NameServers(silent)} for {context.Options.ElectionTimeout} ms"));
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class EpochDiscovery(
             && _agreement.Promise(learner.Link.Sid, promise, packet.Zxid) == PromiseVerdict.Ahead)
         {
             learners.Drop(learner, LinkCloseReason.Refused,
-                $"its history (epoch {promise.CurrentEpoch}, zxid {packet.Zxid}) is ahead of this leader's");
+                Invariant($"its history (epoch {promise.CurrentEpoch}, zxid {packet.Zxid}) is ahead of this leader's"));
             return false;
         }
 
@@ -99,7 +99,7 @@ internal sealed class EpochDiscovery(
         InvariantException.Require(_agreement.Epoch > log.Epochs.Accepted, "A new epoch must exceed the leader's accepted epoch.");
         master.Epoch = _agreement.Epoch;
         phase.Enter(LeadingStage.SavingAccepted);
-        context.Note(PeerTraceKind.EpochProposed, context.Options.Sid, $"epoch {Epoch}");
+        context.Note(PeerTraceKind.EpochProposed, context.Options.Sid, Invariant($"epoch {Epoch}"));
         log.Epochs.PromisedTo = context.Options.Sid;
         log.Epochs.Save(Epoch, log.Epochs.Current);
     }
@@ -139,12 +139,12 @@ internal sealed class EpochDiscovery(
         // this leader is about to be deposed.
         if (phase.IsEstablished && votes.EpochOf(sid) is var current && current > Epoch)
         {
-            Reject(learner, $"it has data of epoch {current}, but this leader has a quorum in epoch {Epoch}");
+            Reject(learner, Invariant($"it has data of epoch {current}, but this leader has a quorum in epoch {Epoch}"));
             return;
         }
 
         bool mustYield = !log.Epochs.IsSaving && membership.CommittedQuorum.IsVoter(sid) && log.Epochs.MustYieldTo(sid, accepted);
-        learners.Drop(learner, LinkCloseReason.Refused, $"it has accepted epoch {accepted}, but this leader is in epoch {Epoch}");
+        learners.Drop(learner, LinkCloseReason.Refused, Invariant($"it has accepted epoch {accepted}, but this leader is in epoch {Epoch}"));
         if (mustYield)
             log.Epochs.Save(accepted, log.Epochs.Current);
     }

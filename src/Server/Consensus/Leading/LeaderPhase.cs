@@ -74,11 +74,11 @@ internal sealed class LeaderPhase(PeerContext context, Membership membership, Le
     public string ExplainTimeout(LearnerSet learners) => Stage switch
     {
         LeadingStage.GatheringEpochs =>
-            $"too few followers connected within {Timeout} ms. Check that the other members can reach this server's quorum port",
+            Invariant($"too few followers connected within {Timeout} ms. Check that the other members can reach this server's quorum port"),
         LeadingStage.SavingAccepted or LeadingStage.SavingCurrent =>
-            $"the new epoch was not on disk within {Timeout} ms. Check this server's disk",
-        _ => $"too few followers synchronized within {Timeout} ms ("
-            + $"{string.Join(", ", learners.All.Select(static learner => $"server {learner.Link.Sid}: {learner.Stage}"))}"
+            Invariant($"the new epoch was not on disk within {Timeout} ms. Check this server's disk"),
+        _ => Invariant($"too few followers synchronized within {Timeout} ms (")
+            + $"{string.Join(", ", learners.All.Select(static learner => Invariant($"server {learner.Link.Sid}: {learner.Stage}")))}"
             + "). Check their logs, and raise initLimit if the snapshot is large",
     };
 }

@@ -226,9 +226,9 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         long limit = learner.Stage == LearnerStage.Active ? context.Options.SilenceMilliseconds : context.Options.InitMilliseconds;
         long silence = context.Now - Math.Max(learner.LastReceivedAt, learner.ActiveSince);
         if (learner.Stage != LearnerStage.Transferring && silence > limit)
-            return $"no heartbeat for {silence} ms";
+            return Invariant($"no heartbeat for {silence} ms");
         if (learner.Timer.Age(context.Now) > context.Options.SilenceMilliseconds)
-            return $"it has not acknowledged {learner.Timer.Entry} for {learner.Timer.Age(context.Now)} ms";
+            return Invariant($"it has not acknowledged {learner.Timer.Entry} for {learner.Timer.Age(context.Now)} ms");
         return null;
     }
 

@@ -42,9 +42,9 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (Peer.Election.FindNewer(notification) is { } newer)
-            Peer.BecomeLooking($"server {sid} has a newer configuration (version {newer.Version:x})");
+            Peer.BecomeLooking(Invariant($"server {sid} has a newer configuration (version {newer.Version:x})"));
         else if (notification.State == PeerState.Looking && Peer.Membership.IsVoter(sid) && IsNeededBy(sid, notification.Round))
-            Peer.BecomeLooking($"server {sid} started an election");
+            Peer.BecomeLooking(Invariant($"server {sid} started an election"));
     }
 
     public void HandleUnreachable(long sid)
@@ -52,7 +52,7 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
         // Forget the voter's round, because its round numbers start over if it has restarted.
         _looking.Remove(sid);
         if (sid == Leader)
-            Peer.BecomeLooking($"leader {sid} is unreachable");
+            Peer.BecomeLooking(Invariant($"leader {sid} is unreachable"));
     }
 
     private long Leader => Peer.Election.Current.Leader;

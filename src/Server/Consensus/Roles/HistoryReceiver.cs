@@ -253,7 +253,7 @@ internal sealed class HistoryReceiver(
             return null;
         RequestSnapshot();
         return (SyncFailure.NeedsSnapshot,
-            $"the missed transactions exceed the {options.MaxBacklogBytes} bytes that fit in memory; requesting a snapshot instead");
+            Invariant($"the missed transactions exceed the {options.MaxBacklogBytes} bytes that fit in memory; requesting a snapshot instead"));
     }
 
     private void LogCommitted()

@@ -206,7 +206,7 @@ internal sealed class LeadingRole : Role
         if (!_master.TryTake(learner, packet))
         {
             _learners.Drop(learner, LinkCloseReason.TooSlow,
-                $"{learner.HeldBytes} bytes of its requests are queued after a sync request, which exceeds the limit");
+                Invariant($"{learner.HeldBytes} bytes of its requests are queued after a sync request, which exceeds the limit"));
         }
     }
 
@@ -243,7 +243,7 @@ internal sealed class LeadingRole : Role
         InvariantException.Require(Peer.History.Persisted >= _initialLast, "A leader was established before its history was on disk.");
         _phase.Enter(LeadingStage.Established);
         Peer.History.Commit(_initialLast);
-        Context.Note(PeerTraceKind.Established, MySid, $"epoch {_master.Epoch}, history up to {_initialLast}");
+        Context.Note(PeerTraceKind.Established, MySid, Invariant($"epoch {_master.Epoch}, history up to {_initialLast}"));
         Peer.Election.Establish(_master.Epoch);
         if (Peer.Membership.Proposed is { } inherited)
         {
@@ -433,7 +433,7 @@ internal sealed class LeadingRole : Role
         UpdateQuorums();
         bool isGraceful = Peer.History.Committed == Peer.History.Last;
         if (designated != MySid)
-            Peer.BecomeAppointed(designated, $"the new configuration makes server {designated} the leader", isGraceful);
+            Peer.BecomeAppointed(designated, Invariant($"the new configuration makes server {designated} the leader"), isGraceful);
         else if (_phase.IsLeaving)
             StepDown("the new configuration requires a different leader, and no eligible successor is connected");
         else
@@ -454,14 +454,14 @@ internal sealed class LeadingRole : Role
         while (_master.Backlog.FindExcessive(_learners) is { } slowest)
         {
             _learners.Drop(slowest, LinkCloseReason.TooSlow,
-                $"it has the largest backlog ({slowest.WaitingBytes} bytes), and the total for non-voting members exceeds the limit");
+                Invariant($"it has the largest backlog ({slowest.WaitingBytes} bytes), and the total for non-voting members exceeds the limit"));
         }
 
         while (_phase.IsEstablished
             && ReplicationLag.FindFollowerToDrop(Peer.Options, Peer.History, Peer.Membership, _learners) is { } slowest)
         {
             _learners.Drop(slowest, LinkCloseReason.TooSlow,
-                $"it lags by {slowest.WaitingBytes} bytes, which exceeds the memory for lagging followers, and the other members form a "
+                Invariant($"it lags by {slowest.WaitingBytes} bytes, which exceeds the memory for lagging followers, and the other members form a ")
                 + "quorum without it. It catches up when it reconnects");
         }
     }
@@ -485,7 +485,7 @@ internal sealed class LeadingRole : Role
             return;
 
         if (age > 2 * limit)
-            StepDown($"the write of {entry} to the local disk has been pending for {age} ms; check the disk");
+            StepDown(Invariant($"the write of {entry} to the local disk has been pending for {age} ms; check the disk"));
         else
             TransferLeadershipTo(null);
     }
@@ -500,7 +500,7 @@ internal sealed class LeadingRole : Role
         }
 
         _learners.AnnounceSuccessor(successor);
-        Peer.BecomeAppointed(successor, $"transferring leadership to server {successor}", isGraceful: true);
+        Peer.BecomeAppointed(successor, Invariant($"transferring leadership to server {successor}"), isGraceful: true);
     }
 
     private void LoseQuorum(string cause, Func<long, bool> isMissing) =>

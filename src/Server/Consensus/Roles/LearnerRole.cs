@@ -108,7 +108,7 @@ internal abstract class LearnerRole : Role
 
         // The leader's machine may still accept connections, so mark it unreachable here, or the election would wait for its vote.
         Peer.Election.SetReachable(Source, isReachable: false, Peer.Now);
-        Lose(isSilent ? $"no heartbeat for {_watch.Timeout} ms" : $"timed out waiting for a packet in stage {Stage}");
+        Lose(isSilent ? Invariant($"no heartbeat for {_watch.Timeout} ms") : $"timed out waiting for a packet in stage {Stage}");
     }
 
     /// <summary>
@@ -208,7 +208,7 @@ internal abstract class LearnerRole : Role
             Peer.Masters.Fail();
         if (IsServing && _master is null)
             Context.Note(PeerTraceKind.LeaderLost, _leader, reason);
-        Peer.BecomeLooking($"{(_master is null ? "leader" : "observer master")} {Source}: {reason}");
+        Peer.BecomeLooking(Invariant($"{(_master is null ? "leader" : "observer master")} {Source}: {reason}"));
     }
 
     /// <summary>
@@ -233,7 +233,7 @@ internal abstract class LearnerRole : Role
     {
         if (epoch < Peer.Epochs.Accepted)
         {
-            ReportViolation($"it proposed epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}");
+            ReportViolation(Invariant($"it proposed epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}"));
             return;
         }
 
@@ -316,7 +316,7 @@ internal abstract class LearnerRole : Role
         {
             case QuorumPacketType.NewLeader when Stage == LearningStage.Synchronizing:
                 if (packet.Zxid != Zxid.Create(_epoch, 0))
-                    ReportViolation($"received NEWLEADER for {packet.Zxid}, but the agreed epoch is {_epoch}");
+                    ReportViolation(Invariant($"received NEWLEADER for {packet.Zxid}, but the agreed epoch is {_epoch}"));
                 else if (!LeaveIfFailed(_receiver.ReceiveNewLeader(packet)))
                     SaveEpochWhenComplete();
                 break;
@@ -473,7 +473,7 @@ internal abstract class LearnerRole : Role
                 break;
             case ExtensionPackets.LeadershipTransfer:
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
-                Peer.BecomeAppointed(successor, $"leader {_leader} is transferring leadership to server {successor}", isGraceful: true);
+                Peer.BecomeAppointed(successor, Invariant($"leader {_leader} is transferring leadership to server {successor}"), isGraceful: true);
                 break;
             case ExtensionPackets.RefuseWrites or ExtensionPackets.AcceptWrites:
                 _refusesWrites = packet.Type == ExtensionPackets.RefuseWrites;
@@ -525,7 +525,7 @@ internal abstract class LearnerRole : Role
 
         Peer.Election.Establish(_epoch);
         Peer.BecomeSuspended(
-            $"pausing until disk space is freed: the disk is nearly full, and leader {_leader} has a quorum without this server");
+            Invariant($"pausing until disk space is freed: the disk is nearly full, and leader {_leader} has a quorum without this server"));
     }
 
     /// <summary>Logs the next entry, or closes the link if it is out of order.</summary>
@@ -547,7 +547,7 @@ internal abstract class LearnerRole : Role
     {
         if (Peer.Membership.Proposed is { } proposed)
             Peer.Changes.Activate(proposed);
-        Follow(header.DesignatedLeader, $"the new configuration makes server {header.DesignatedLeader} the leader");
+        Follow(header.DesignatedLeader, Invariant($"the new configuration makes server {header.DesignatedLeader} the leader"));
     }
 
     private void RespondToPing(Zxid zxid)

@@ -83,7 +83,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
             case QuorumPacketType.Request or QuorumPacketType.Revalidate when observer.Stage == LearnerStage.Active:
                 if (!_master.TryTake(observer, packet))
                     Drop(observer, LinkCloseReason.TooSlow,
-                        $"{observer.HeldBytes} bytes of its requests are queued after a sync request, which exceeds the limit");
+                        Invariant($"{observer.HeldBytes} bytes of its requests are queued after a sync request, which exceeds the limit"));
                 else if (observer.HeldBytes > 0)
                     LimitBacklog();
                 break;
@@ -213,7 +213,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     {
         while (_master.Backlog.FindExcessive(_observers) is { } slowest)
             Drop(slowest, LinkCloseReason.TooSlow,
-                $"it has the largest backlog ({slowest.WaitingBytes} bytes), and the total for observers exceeds the limit");
+                Invariant($"it has the largest backlog ({slowest.WaitingBytes} bytes), and the total for observers exceeds the limit"));
     }
 
     private string? FindReasonToReject(LearnerProgress observer)
@@ -221,7 +221,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         if (!observer.IsObserver)
             return "it connected as a follower, but this port serves only observers";
         if (observer.AcceptedEpoch > _master.Epoch)
-            return $"it has accepted epoch {observer.AcceptedEpoch}, but this server is in epoch {_master.Epoch}";
+            return Invariant($"it has accepted epoch {observer.AcceptedEpoch}, but this server is in epoch {_master.Epoch}");
         return _observers.Count >= context.Options.MaxObservers ? $"the limit of {_observers.Count} observers is reached" : null;
     }
 

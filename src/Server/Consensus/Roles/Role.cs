@@ -88,7 +88,7 @@ internal abstract class Role(ZabPeer peer)
             return true;
 
         Context.Note(
-            PeerTraceKind.ImplausibleEpoch, sid, $"it reports epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}");
+            PeerTraceKind.ImplausibleEpoch, sid, Invariant($"it reports epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}"));
         return false;
     }
 }

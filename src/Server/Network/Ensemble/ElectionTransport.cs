@@ -255,7 +255,9 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
                 }
                 catch (Exception e) when (IsOrdinary(e))
                 {
-                    reason = e is OperationCanceledException ? $"{address} ({ip}): timed out" : $"{address} ({ip}): {e.Message}";
+                    reason = e is OperationCanceledException
+                        ? Invariant($"{address} ({ip}): timed out")
+                        : Invariant($"{address} ({ip}): {e.Message}");
                     if (e is PeerAuthenticationException)
                         options.Security.ReportElectionFailure(server, reason);
                 }

@@ -31,7 +31,8 @@ internal sealed class DuplicateIds(ILogger logger, TimeProvider time)
 
             _processes[server] = (current, process, address);
             if (process == previous)
-                Report(server, $"Two running servers, at {other} and {address}, use the id {server}. Give each its own id in its myid file.");
+                Report(
+                    server, Invariant($"Two running servers, at {other} and {address}, use the id {server}. Give each its own id in its myid file."));
         }
     }
 
@@ -39,7 +40,7 @@ internal sealed class DuplicateIds(ILogger logger, TimeProvider time)
     {
         lock (_lock)
         {
-            Report(server, $"A server at {address} connected to server {server} with the same id. Give each server its own id in its myid "
+            Report(server, Invariant($"A server at {address} connected to server {server} with the same id. Give each server its own id in its myid ")
                 + "file, and its own address in the member list.");
         }
     }

@@ -93,7 +93,7 @@ internal sealed class PeerProbe(SharedSettings own, PeerSecurity security, Func<
             advice = "Check its log";
             await using PeerStream stream = await security.OpenOutgoingAsync(socket, server, limit.Token);
             if (stream.IsEncrypted)
-                advice = $"Check its log: it may have rejected the certificate of server {own.Server}";
+                advice = Invariant($"Check its log: it may have rejected the certificate of server {own.Server}");
             await ask(stream, limit.Token);
             answer = await ReadAsync(stream, limit.Token);
         }
@@ -111,7 +111,8 @@ internal sealed class PeerProbe(SharedSettings own, PeerSecurity security, Func<
 
         return answer.Server == server
             ? answer
-            : throw new IOException($"Server {answer.Server} answers on its {port} port at {address}. Check the myid files and the member list.");
+            : throw new IOException(
+                Invariant($"Server {answer.Server} answers on its {port} port at {address}. Check the myid files and the member list."));
     }
 
     private ValueTask SendAsync(PeerStream stream, string text, CancellationToken cancellationToken)

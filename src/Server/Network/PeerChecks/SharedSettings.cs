@@ -90,16 +90,16 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
     private string Describe(string key, SharedSettings other)
     {
         if (key == Secret && Find(key) != None && other.Find(key) != None)
-            return $"Servers {server} and {other.Server} have different session secrets ({key})";
+            return Invariant($"Servers {server} and {other.Server} have different session secrets ({key})");
 
         string name = key switch { Secret => $"The session secret ({key})", Memory => $"The memory limit ({key})", _ => key };
-        return $"{name} is {Show(key)} on server {server} and {other.Show(key)} on server {other.Server}";
+        return Invariant($"{name} is {Show(key)} on server {server} and {other.Show(key)} on server {other.Server}");
     }
 
     private string? Show(string key) => key switch
     {
         Secret => Find(key) == None ? "missing" : "set",
-        Memory => MemoryLimit == long.MaxValue ? "off" : $"{MemoryLimit >> 20} MiB",
+        Memory => MemoryLimit == long.MaxValue ? "off" : Invariant($"{MemoryLimit >> 20} MiB"),
         _ => Find(key),
     };
 }

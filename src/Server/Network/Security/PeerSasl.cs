@@ -98,7 +98,7 @@ internal sealed class PeerSasl(Dictionary<string, string> passwords, (string Use
         // Java writes a null token with the length -1.
         int length = Math.Max(0, BinaryPrimitives.ReadInt32BigEndian(stream.Buffered[LengthOffset..]));
         if (length > MaxToken)
-            throw new PeerAuthenticationException($"the peer's SASL token has {length} bytes; the limit is {MaxToken}");
+            throw new PeerAuthenticationException(Invariant($"the peer's SASL token has {length} bytes; the limit is {MaxToken}"));
 
         await FillAsync(stream, HeaderSize + length, cancellationToken);
         var status = (Status)BinaryPrimitives.ReadInt32BigEndian(stream.Buffered[StatusOffset..]);

@@ -84,7 +84,8 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
     private static string Describe(X509Certificate2 certificate) =>
         $"the certificate '{string.Concat(certificate.Subject.Take(200).Select(static c => char.IsControl(c) ? '?' : c))}'";
 
-    private string Describe(long server) => $"server {server} ({string.Join(", ", _names.HostsOf(server).DefaultIfEmpty("not a member"))})";
+    private string Describe(long server) =>
+        Invariant($"server {server} ({string.Join(", ", _names.HostsOf(server).DefaultIfEmpty("not a member"))})");
 
     /// <summary>Validates the certificate of one handshake and keeps the reason for a rejection, which .NET does not report.</summary>
     private sealed class Validator(TlsMaterial material, bool isRequired, Func<X509Certificate2, string?> checkName)

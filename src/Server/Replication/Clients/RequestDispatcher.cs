@@ -246,7 +246,7 @@ internal sealed class RequestDispatcher(
             default:
                 replies.SendOutOfBand(link, new ReplyHeader(header.Xid, -1, ErrorCode.Unimplemented));
                 connections.Close(
-                    link, CloseReason.UnknownOperation, TraceKind.ProtocolViolation, $"unknown operation code {(int)header.Type}");
+                    link, CloseReason.UnknownOperation, TraceKind.ProtocolViolation, Invariant($"unknown operation code {(int)header.Type}"));
                 break;
         }
     }

@@ -62,7 +62,7 @@ internal sealed class HandshakeHandler(
         if (applied.State.Sessions.TryGet(proposal.Transaction.Header.SessionId, out Session? session))
         {
             sessions.Opened(session);
-            context.Trace(TraceKind.SessionOpened, session.Id, $"timeout {session.NegotiatedMilliseconds} ms");
+            context.Trace(TraceKind.SessionOpened, session.Id, Invariant($"timeout {session.NegotiatedMilliseconds} ms"));
 
             // If the client has disconnected, the session stays until it expires.
             if (proposal.Link is { AwaitsSession: true } link)
@@ -118,7 +118,7 @@ internal sealed class HandshakeHandler(
         else if (applied.TryGetLiveSession(id, out Session? session))
         {
             context.Statistics.Reattached++;
-            context.Trace(TraceKind.SessionReattached, id, $"timeout {timeout} ms");
+            context.Trace(TraceKind.SessionReattached, id, Invariant($"timeout {timeout} ms"));
             Resume(link, session, timeout);
         }
         else if (!context.IsStandalone && !link.AwaitsSession)
@@ -196,7 +196,7 @@ internal sealed class HandshakeHandler(
         context.Statistics.Reattached++;
         session.NegotiatedMilliseconds = timeout;
         sessions.Touch(session);
-        context.Trace(TraceKind.SessionReattached, id, $"local, timeout {timeout} ms");
+        context.Trace(TraceKind.SessionReattached, id, Invariant($"local, timeout {timeout} ms"));
         if (serving.IsReadOnly || !context.InFlight.HasWrites)
             pending.Admit(link, session);
         else if (serving.IsLeading)

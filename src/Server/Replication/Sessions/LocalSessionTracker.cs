@@ -48,7 +48,7 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
 
     public Session Open(long id, int timeout, bool isReadOnly)
     {
-        context.Trace(TraceKind.SessionOpened, id, $"local, timeout {timeout} ms");
+        context.Trace(TraceKind.SessionOpened, id, Invariant($"local, timeout {timeout} ms"));
         return table!.Open(id, timeout, isReadOnly, context.Now);
     }
 
@@ -101,7 +101,7 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
             }
 
             context.Statistics.SessionsExpired++;
-            Expire(session, $"local, no heartbeat for {session.NegotiatedMilliseconds} ms");
+            Expire(session, Invariant($"local, no heartbeat for {session.NegotiatedMilliseconds} ms"));
         }
     }
 

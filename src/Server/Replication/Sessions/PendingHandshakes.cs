@@ -149,7 +149,7 @@ internal sealed class PendingHandshakes(
             connections.Close(other, CloseReason.SessionMovedHere);
         context.Statistics.Reattached++;
         session.NegotiatedMilliseconds = client.Timeout;
-        context.Trace(TraceKind.SessionReattached, session.Id, $"timeout {client.Timeout} ms");
+        context.Trace(TraceKind.SessionReattached, session.Id, Invariant($"timeout {client.Timeout} ms"));
         Admit(client.Link, session);
     }
 

@@ -91,7 +91,7 @@ internal sealed class Housekeeping(
             }
 
             context.Statistics.SessionsExpired++;
-            Expire(session, $"no heartbeat for {session.NegotiatedMilliseconds} ms");
+            Expire(session, Invariant($"no heartbeat for {session.NegotiatedMilliseconds} ms"));
         }
 
         _reaper.Collect(applied.State.Tree, context.Time);

@@ -122,7 +122,7 @@ internal sealed class LearnerRequests(
         }
 
         context.Ensemble.DisconnectLearner(
-            request.Learner, $"{_heldBackBytes} bytes of requests are queued during a leadership transfer, which exceeds the limit");
+            request.Learner, Invariant($"{_heldBackBytes} bytes of requests are queued during a leadership transfer, which exceeds the limit"));
     }
 
     /// <summary>

@@ -61,7 +61,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     public void Relay(PeerLink observer, RevalidateRequest request)
     {
         if (connections.TryGet(request.SessionId, out ClientLink? link))
-            connections.CloseMoved(link, $"observer {observer.Sid}");
+            connections.CloseMoved(link, Invariant($"observer {observer.Sid}"));
         NoteMove(request.SessionId, observer.Sid);
         context.Ensemble.RequireMaster().PassOn(observer, request);
     }
@@ -89,7 +89,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         {
             dropped.Audit?.Report(AuditResult.Invoked, context.Outbox);
             if (dropped.Link is { Stage: not LinkStage.Closed } link)
-                connections.Close(link, CloseReason.OutcomeUnknown, TraceKind.Note, $"the leader did not answer request {dropped.Xid}");
+                connections.Close(link, CloseReason.OutcomeUnknown, TraceKind.Note, Invariant($"the leader did not answer request {dropped.Xid}"));
         }
 
         return true;

@@ -19,7 +19,7 @@ internal static class RestoreEpoch
         long epoch = Math.Max(Math.Max(known, (wallMilliseconds / 1000) - Origin) + 1, RestoredHistory.FirstEpoch);
         return epoch < int.MaxValue
             ? (int)epoch
-            : throw new BackupException(BackupFailure.Unavailable, $"The new epoch {epoch} does not fit in a zxid. Nothing was restored.");
+            : throw new BackupException(BackupFailure.Unavailable, Invariant($"The new epoch {epoch} does not fit in a zxid. Nothing was restored."));
     }
 
     /// <summary>Whether an epoch is more than a second ahead of the clock, so that a later restore might derive a lower one.</summary>

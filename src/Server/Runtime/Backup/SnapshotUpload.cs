@@ -35,7 +35,7 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
         }
         catch (CorruptSnapshotException e)
         {
-            throw Invalid($"is truncated or damaged at offset {e.Offset}: {e.Reason.TrimEnd('.')}");
+            throw Invalid(Invariant($"is truncated or damaged at offset {e.Offset}: {e.Reason.TrimEnd('.')}"));
         }
         catch (StorageException e)
         {
@@ -71,7 +71,8 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
             if (length + count > freeBytes)
             {
                 throw new BackupException(
-                    BackupFailure.Unavailable, $"The snapshot is larger than the {freeBytes} bytes of free disk space. Nothing was restored.");
+                    BackupFailure.Unavailable, Invariant(
+                        $"The snapshot is larger than the {freeBytes} bytes of free disk space. Nothing was restored."));
             }
 
             file.Write(buffer.AsSpan(0, count), length);
@@ -106,5 +107,5 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
     }
 
     private BackupException TooLarge() =>
-        Invalid($"needs more than the {memory.TreeBytes} bytes of memory that the tree may use (coordination.memoryLimitInKb)");
+        Invalid(Invariant($"needs more than the {memory.TreeBytes} bytes of memory that the tree may use (coordination.memoryLimitInKb)"));
 }

@@ -64,17 +64,17 @@ internal sealed class ConnectedPeer
         if (now >= CloseBy)
             return "it did not read the remaining data in time";
         if (Link is { IsIncoming: true, Learner: null } && now - ArrivedAt > limit)
-            return $"it did not identify itself within {limit} ms";
+            return Invariant($"it did not identify itself within {limit} ms");
         if (Transfer is not null && Connection.IsSending && now - ProgressAt > limit)
-            return $"it has read no synchronization data for {limit} ms";
+            return Invariant($"it has read no synchronization data for {limit} ms");
 
         // The consensus core has no timeout for receiving a snapshot, so without this check it would wait forever for a dead leader.
         if (Receiver is { HasAll: false } && !IsStalled && now - ProgressAt > limit)
-            return $"no snapshot data has arrived from it for {limit} ms";
+            return Invariant($"no snapshot data has arrived from it for {limit} ms");
 
         // Disconnect a slow learner: the tree supports one snapshot at a time, so it blocks other learners and this server's own snapshots.
         if (Transfer is not null && Connection.IsSending && TransferBytes < MinBytesPerSecond * (now - TransferBegunAt - limit) / 1000)
-            return $"it read only {TransferBytes} bytes of synchronization data in {now - TransferBegunAt} ms "
+            return Invariant($"it read only {TransferBytes} bytes of synchronization data in {now - TransferBegunAt} ms ")
                 + "while other members are waiting to synchronize";
         return null;
     }

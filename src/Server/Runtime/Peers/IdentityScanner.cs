@@ -29,7 +29,7 @@ internal sealed class IdentityScanner(int count, int maxLength)
             int length = BinaryPrimitives.ReadInt32BigEndian(bytes[position..]);
             if (length < -1 || length > maxLength)
                 throw new JuteFormatException(JuteError.InvalidValue, position,
-                    $"An identity is {length} bytes long; the limit is {maxLength}.");
+                    Invariant($"An identity is {length} bytes long; the limit is {maxLength}."));
             _skip = Math.Max(length, 0);
             position += sizeof(int);
             _texts--;

@@ -464,7 +464,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
         else if (link.Output.Length > limit)
         {
-            Disconnect(peer, $"it left {link.Output.Length} bytes unread (limit {limit})");
+            Disconnect(peer, Invariant($"it left {link.Output.Length} bytes unread (limit {limit})"));
             return;
         }
 

@@ -83,7 +83,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
         isNull = length < 0;
         if (length < -1 || length > maxLength)
             throw new JuteFormatException(JuteError.Oversized, 0,
-                $"The snapshot contains a value of {length} bytes; the limit is {maxLength}.");
+                Invariant($"The snapshot contains a value of {length} bytes; the limit is {maxLength}."));
         return isNull ? [] : Take(length);
     }
 

@@ -134,7 +134,7 @@ internal sealed class SnapshotPipeline(
     {
         _isPreparing = false;
         parts.Log.NoSpaceForSnapshot(bytes);
-        Fail(ref _requested, $"The disk has no space for its {bytes} bytes.");
+        Fail(ref _requested, Invariant($"The disk has no space for its {bytes} bytes."));
         FreeSpace();
     }
 

@@ -223,7 +223,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
             ? $"transaction {found} follows {scan.Last}, so the transactions between them are missing"
             : $"transaction {found} is out of order after {scan.Last}";
         if (scan.Torn.Count > 0)
-            reason += $" ('{scan.Torn[^1].Path}' ends at offset {scan.Torn[^1].Verdict.Offset}: {scan.Torn[^1].Verdict.Reason})";
+            reason += Invariant($" ('{scan.Torn[^1].Path}' ends at offset {scan.Torn[^1].Verdict.Offset}: {scan.Torn[^1].Verdict.Reason})");
         return Damaged(path, offset, reason);
     }
 
@@ -235,7 +235,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     private static CorruptLogException Damaged(string path, long offset, string reason)
     {
         string loss = offset > FileHeader.Length
-            ? $"all later logs away and truncate this one: truncate -s {offset} '{path}'"
+            ? Invariant($"all later logs away and truncate this one: truncate -s {offset} '{path}'")
             : "this file and all later logs away.";
         return new CorruptLogException(
             path, offset, reason,

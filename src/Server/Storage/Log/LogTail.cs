@@ -66,7 +66,7 @@ internal static class LogTail
             return new LogTailVerdict(LogTailKind.Damaged, start,
                 $"{what}; the record was written completely, and one of its fields has changed since", next);
         if (next >= 0 && !(lostSector && dataEnd - start <= MaxUnsyncedBytes))
-            return new LogTailVerdict(LogTailKind.Damaged, start, $"{what}, and a valid record follows at offset {next}", next);
+            return new LogTailVerdict(LogTailKind.Damaged, start, Invariant($"{what}, and a valid record follows at offset {next}"), next);
         if (lostSector)
             return new LogTailVerdict(LogTailKind.Torn, start, $"{what}; one of its sectors was never written");
 

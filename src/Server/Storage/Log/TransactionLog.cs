@@ -104,7 +104,7 @@ internal sealed class TransactionLog : IDisposable
             throw new InvalidOperationException($"The entry for transaction {zxid} has no matching header.");
         if (entry.Length > _options.MaxEntryLength)
             throw new InvalidOperationException(
-                $"Transaction {zxid} is {entry.Length} bytes long; entries larger than {_options.MaxEntryLength} bytes cannot be read "
+                Invariant($"Transaction {zxid} is {entry.Length} bytes long; entries larger than {_options.MaxEntryLength} bytes cannot be read ")
                 + "back.");
 
         int length = entry.Length + LogRecord.Overhead;

@@ -75,7 +75,7 @@ internal sealed class SnappyBlockStream(Stream source) : Stream
     private static Span<byte> Reserve(ref byte[] buffer, int length)
     {
         if (length is < 0 or > MaxBlockLength)
-            throw new InvalidDataException($"a Snappy block has the length {length}; the limit is {MaxBlockLength} bytes");
+            throw new InvalidDataException(Invariant($"a Snappy block has the length {length}; the limit is {MaxBlockLength} bytes"));
         if (buffer.Length < length)
             buffer = new byte[length];
         return buffer.AsSpan(0, length);

@@ -169,7 +169,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     {
         int length = ReadInt32();
         return length >= -1 && length <= _maxLength ? length : throw Corrupt(
-            $"a value has the length {length}; the limit is {_maxLength} bytes");
+            Invariant($"a value has the length {length}; the limit is {_maxLength} bytes"));
     }
 
     /// <summary>The number of unread bytes in the file. It is exact only when no more than a trailer's worth is left.</summary>

@@ -98,7 +98,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         int removed = logs.Count + older.Count;
         if (removed > 0)
             notes.Add(
-                $"Removed {removed} files older than the snapshot of {newest}. The snapshot came from a leader, and the local log does "
+                Invariant($"Removed {removed} files older than the snapshot of {newest}. The snapshot came from a leader, and the local log does ")
                 + "not lead up to it.");
     }
 

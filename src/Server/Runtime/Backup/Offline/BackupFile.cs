@@ -46,7 +46,7 @@ internal static class BackupFile
         {
             throw Invalid(e.Offset == 0 && MissingSuffix(disk, file.Path) is { } suffix
                 ? $"is compressed. Add {suffix} to its name, or decompress it"
-                : $"is truncated or damaged at offset {e.Offset}: {e.Reason.TrimEnd('.')}");
+                : Invariant($"is truncated or damaged at offset {e.Offset}: {e.Reason.TrimEnd('.')}"));
         }
     }
 
