@@ -37,6 +37,9 @@ internal static partial class Log
     [LoggerMessage(8, LogLevel.Critical, "The client's I/O thread failed unexpectedly, and the client is closed. Create a new client")]
     public static partial void LoopFailed(this ILogger logger, Exception exception);
 
+    [LoggerMessage(60, LogLevel.Error, "The client's I/O thread failed unexpectedly. Reconnecting")]
+    public static partial void LoopRecovering(this ILogger logger, Exception exception);
+
     [LoggerMessage(9, LogLevel.Error, "A subscriber threw an exception and was unsubscribed. Handle exceptions inside the subscriber")]
     public static partial void SubscriberFailed(this ILogger logger, Exception exception);
 

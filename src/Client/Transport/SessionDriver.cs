@@ -138,6 +138,26 @@ internal sealed class SessionDriver(
         _closeBy = time.PauseClock.Now + Durations.Min(session.Timeout / 3, MaxCloseTime);
     }
 
+    /// <summary>Treats an unexpected exception as a lost connection, because a frame may be half read or half written.</summary>
+    public void Recover(Exception failure)
+    {
+        string reason = $"the client's I/O thread failed ({failure.Message})";
+        if (_connection is null)
+        {
+            if (!connector.TryAbandonPass(reason))
+                BeginOutage($"{publisher.Session.Server}", reason);
+        }
+        else if (IsEstablished)
+        {
+            Disconnect(reason);
+        }
+        else
+        {
+            session.Disconnected();
+            AttemptFailed(reason, _clock.Now);
+        }
+    }
+
     /// <summary>Marks the session as closed and notifies subscribers. It sends nothing to the server.</summary>
     public void CloseSession()
     {
@@ -464,7 +484,11 @@ internal sealed class SessionDriver(
             return;
         }
 
-        string server = CloseConnection().EndPoint.ToString();
+        BeginOutage(CloseConnection().EndPoint.ToString(), reason);
+    }
+
+    private void BeginOutage(string server, string reason)
+    {
         connector.Failures.Add(server, reason);
         SuspendRequests(reason);
         connector.ReadWriteSearch.Stop();

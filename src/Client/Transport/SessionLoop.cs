@@ -17,6 +17,10 @@ internal sealed class SessionLoop
     /// </summary>
     private static readonly TimeSpan HoldReleaseTimeout = TimeSpan.FromSeconds(2);
 
+    // Keeps a repeating failure from using a whole core. It is short, because the session deadline is not checked meanwhile.
+    private static readonly TimeSpan FailurePause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan FailureLogInterval = TimeSpan.FromSeconds(10);
+
     /// <summary>
     /// Protects the session, the connection and the requests. A thread must check <see cref="HasWork"/> after releasing this lock, because
     /// other threads do not wait for the lock: they queue their requests and rely on its owner to send them.
@@ -40,7 +44,9 @@ internal sealed class SessionLoop
     private int _confirmedHolds;
     private TaskCompletionSource? _holdsReleased;
     private TimeSpan _nextIterationAt;
-    private ExceptionDispatchInfo? _callerFailure;
+
+    // An exception under the I/O lock that awaits recovery. Nothing may be sent until then.
+    private ExceptionDispatchInfo? _failure;
 
     public SessionLoop(
         CoordinationOptions options, ClientTime time, CoordinationClientServices? services, ILogger log, ClientMetrics metrics)
@@ -122,21 +128,7 @@ internal sealed class SessionLoop
                     _connector.Reconnect();
             }
 
-            while (Iterate(generation, out Socket? socket, out bool wantsWrite, out TimeSpan timeout))
-            {
-                if (!_completions.IsEmpty)
-                {
-                    // Do not run continuations inline if work was queued during the iteration, because they would delay it. Requests made
-                    // by inline continuations are sent together in the next iteration.
-                    _completions.CompleteAll(generation, inline: _completions.BeginCompleting() && !HasWork);
-                    continue;
-                }
-
-                // Sleep only if IsWaiting is still true. If it is false, this thread was already signaled, or an I/O thread that has since
-                // been replaced cleared the flag. Wake sends no signal while the flag is clear, so nothing would end the sleep.
-                bool isReady = !_wake.IsWaiting || HasWork || _completions.SpinForResponse(_wake, socket);
-                _wake.Wait(socket, wantsWrite, isReady ? TimeSpan.Zero : timeout);
-            }
+            RunAndRecover(generation);
         }
         catch (Exception e)
         {
@@ -149,17 +141,70 @@ internal sealed class SessionLoop
             _wake.Wake();
     }
 
+    /// <summary>Reconnects after an unexpected exception. Only a failure of that recovery closes the client.</summary>
+    private void RunAndRecover(int generation)
+    {
+        TimeSpan nextLogAt = TimeSpan.MinValue;
+        while (true)
+        {
+            try
+            {
+                RunIterations(generation);
+                return;
+            }
+            catch (Exception e)
+            {
+                SynchronizationContext.SetSynchronizationContext(null);
+                if (_clock.Now >= nextLogAt)
+                {
+                    nextLogAt = _clock.Now + FailureLogInterval;
+                    _log.LoopRecovering(e);
+                }
+
+                lock (_ioLock)
+                {
+                    _driver.Recover(e);
+                    _failure = null;
+                }
+
+                // This thread may have been replaced, and its replacement may be asleep.
+                _wake.Wake();
+                Thread.Sleep(FailurePause);
+            }
+        }
+    }
+
+    private void RunIterations(int generation)
+    {
+        while (Iterate(generation, out Socket? socket, out bool wantsWrite, out TimeSpan timeout))
+        {
+            if (!_completions.IsEmpty)
+            {
+                // Do not run continuations inline if work was queued during the iteration, because they would delay it. Requests made
+                // by inline continuations are sent together in the next iteration.
+                _completions.CompleteAll(generation, inline: _completions.BeginCompleting() && !HasWork);
+                continue;
+            }
+
+            // Sleep only if IsWaiting is still true. If it is false, this thread was already signaled, or an I/O thread that has since
+            // been replaced cleared the flag. Wake sends no signal while the flag is clear, so nothing would end the sleep.
+            bool isReady = !_wake.IsWaiting || HasWork || _completions.SpinForResponse(_wake, socket);
+            _wake.Wait(socket, wantsWrite, isReady ? TimeSpan.Zero : timeout);
+        }
+    }
+
     /// <summary>Runs one iteration and returns what to wait for. Returns false if the client is closed or this thread was replaced.</summary>
     private bool Iterate(int generation, out Socket? socket, out bool wantsWrite, out TimeSpan timeout)
     {
-        lock (_ioLock)
+        _ioLock.Enter();
+        try
         {
             (socket, wantsWrite, timeout) = (null, false, default);
             if (!_completions.TryResume(generation, _requests.InFlight))
                 return false;
 
-            _callerFailure?.Throw();
-            _inbox.Drain(_requests);
+            _failure?.Throw();
+            _inbox.Drain(_requests)?.Throw();
 
             // When the client has closed, skip BeginWait, so that callers do not send on their own threads. End fails the queued requests.
             if (!_driver.Step(Demand, _completions.TakeJustRead()))
@@ -177,6 +222,15 @@ internal sealed class SessionLoop
             wantsWrite = connection is { WantsWrite: true };
             timeout = connection is { MayHoldInput: true } ? TimeSpan.Zero : _nextIterationAt - _clock.Now;
             return true;
+        }
+        catch (Exception e)
+        {
+            _failure = ExceptionDispatchInfo.Capture(e);
+            throw;
+        }
+        finally
+        {
+            _ioLock.Exit();
         }
     }
 
@@ -336,12 +390,12 @@ internal sealed class SessionLoop
             bool isDone = false;
             try
             {
-                isDone = _driver.TrySendNow(_inbox, Demand, _nextIterationAt) && _completions.IsEmpty;
+                isDone = _failure is null && _driver.TrySendNow(_inbox, Demand, _nextIterationAt) && _completions.IsEmpty;
             }
             catch (Exception e)
             {
                 // A partial request may have been written, and other callers may have queued theirs. The I/O thread handles the failure.
-                _callerFailure = ExceptionDispatchInfo.Capture(e);
+                _failure = ExceptionDispatchInfo.Capture(e);
             }
             finally
             {

@@ -160,6 +160,21 @@ internal sealed class Connector
         _candidates.Add((endPoint, host, null));
     }
 
+    /// <summary>Counts the current pass as failed, whatever its state. The retry pipeline decides when the next one starts.</summary>
+    /// <returns>False if the client is not trying to connect.</returns>
+    public bool TryAbandonPass(string reason)
+    {
+        if (!_retry.IsRunning)
+            return false;
+
+        TakeAttempt()?.Dispose();
+        _lookup = null;
+        _candidates.Clear();
+        Failures.Add("client", reason);
+        _hasPassFailed = _retry.AwaitsResult && !_retry.IsPassRequested;
+        return true;
+    }
+
     public void Stop()
     {
         TakeAttempt()?.Dispose();

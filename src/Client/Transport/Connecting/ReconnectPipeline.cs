@@ -20,14 +20,17 @@ internal sealed class ReconnectPipeline(
     private readonly ResiliencePipeline _pipeline = Build(configure, timers);
     private readonly CancellationTokenSource _stop = new();
     private TaskCompletionSource? _attempt;
+    private Task _run = Task.CompletedTask;
     private bool _isPassRequested;
+
+    public bool IsRunning => !_run.IsCompleted;
 
     public bool AwaitsResult => _attempt is not null;
 
     public bool IsPassRequested => _isPassRequested;
 
     /// <summary>Starts the retry pipeline, which requests passes over the servers until the client is connected.</summary>
-    public void Start() => _ = RunAsync();
+    public void Start() => _run = RunAsync();
 
     public void Stop() => _stop.Cancel();
 

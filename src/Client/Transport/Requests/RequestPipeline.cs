@@ -51,8 +51,17 @@ internal sealed class RequestPipeline(
     {
         while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryDequeue(out PendingRequest? request))
         {
-            if (!request.IsAbandoned)
-                Write(connection, request, now);
+            try
+            {
+                if (!request.IsAbandoned)
+                    Write(connection, request, now);
+            }
+            catch (Exception e)
+            {
+                // The request is neither queued nor in flight, so nothing else would complete it.
+                FailUnsent(request, $"The request could not be sent: {e.Message}");
+                throw;
+            }
         }
 
         switch (session.DueHeartbeat(now))
@@ -193,10 +202,8 @@ internal sealed class RequestPipeline(
             _queued.Dequeue();
 
             // Skip an abandoned request, because its cancellation callback completes it.
-            if (request.IsAbandoned)
-                continue;
-            bool mayHaveHappened = request.TimesSent > 0 && request.NeedsQuorum;
-            completions.Fail(request, mayHaveHappened ? RequestFailure.OutcomeUnknown : RequestFailure.Unavailable, failures.Describe());
+            if (!request.IsAbandoned)
+                FailUnsent(request, failures.Describe());
         }
     }
 
@@ -260,6 +267,12 @@ internal sealed class RequestPipeline(
         var noBody = new JuteReader([]);
         request.Complete(new(0, 0, ErrorCode.Unimplemented), ref noBody, Watches);
         completions.AddRequest(request);
+    }
+
+    private void FailUnsent(PendingRequest request, string detail)
+    {
+        bool mayHaveHappened = request.TimesSent > 0 && request.NeedsQuorum;
+        completions.Fail(request, mayHaveHappened ? RequestFailure.OutcomeUnknown : RequestFailure.Unavailable, detail);
     }
 
     private void FailInterrupted(PendingRequest request, string reason) => completions.Fail(

@@ -1,3 +1,5 @@
+using System.Runtime.ExceptionServices;
+
 namespace Coordination.Client;
 
 /// <summary>
@@ -95,7 +97,8 @@ internal sealed class RequestInbox(WakeUp wake)
     }
 
     /// <summary>Runs the posted actions before it queues the requests, so that an action's own requests precede later ones.</summary>
-    public void Drain(RequestPipeline pipeline)
+    /// <returns>The first exception of an action, or null. The remaining actions still run, because callers wait for them.</returns>
+    public ExceptionDispatchInfo? Drain(RequestPipeline pipeline)
     {
         lock (_gate)
         {
@@ -103,10 +106,22 @@ internal sealed class RequestInbox(WakeUp wake)
             (_actions, _drainedActions) = (_drainedActions, _actions);
         }
 
+        ExceptionDispatchInfo? failure = null;
         foreach (Action action in _drainedActions)
-            action();
+        {
+            try
+            {
+                action();
+            }
+            catch (Exception e)
+            {
+                failure ??= ExceptionDispatchInfo.Capture(e);
+            }
+        }
+
         _drainedActions.Clear();
         MoveRequests(pipeline);
+        return failure;
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -36,6 +37,9 @@ internal sealed class WakeUp : IDisposable
             return Volatile.Read(ref _waiting) != 0;
         }
     }
+
+    /// <summary>The system call, which tests replace.</summary>
+    public Action<IList, IList, IList, int> Select { private get; init; } = Socket.Select;
 
     /// <summary>Wakes the waiting thread. This makes no system call if the thread is awake. Thread-safe.</summary>
     public void Wake()
@@ -93,7 +97,15 @@ internal sealed class WakeUp : IDisposable
 
         // Rounds up, so that the next iteration does not start just before its deadline.
         long microseconds = Math.Clamp((timeout.Ticks / TimeSpan.TicksPerMicrosecond) + 1, 0, 1_000_000_000);
-        Socket.Select(_readable, _writable, _failed, (int)microseconds);
+        try
+        {
+            Select(_readable, _writable, _failed, (int)microseconds);
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.Interrupted)
+        {
+            // On macOS, a process signal can interrupt the call. The caller checks its deadlines and waits again.
+        }
+
         Interlocked.Exchange(ref _waiting, 0);
         Span<byte> sink = stackalloc byte[16];
         while (_readable.Contains(_socket))
