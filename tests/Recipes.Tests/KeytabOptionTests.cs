@@ -16,4 +16,33 @@ public sealed class KeytabOptionTests
 
         Assert.Equal(("zk.keytab", "zk.keytab"), (options.Kerberos.Keytab, options.Kerberos.KeyTable));
     }
+
+    [Theory]
+    [InlineData("zk.keytab", "", "zk.keytab")]
+    [InlineData("zk.keytab", " ", "zk.keytab")]
+    [InlineData("zk.keytab", null, "zk.keytab")]
+    [InlineData("", "zk.keytab", "zk.keytab")]
+    public void An_empty_value_under_one_name_keeps_the_keytab_under_the_other(string? keytab, string? keyTable, string expected)
+    {
+        ServerKerberosOptions bound = new();
+        ServerKerberosOptions reversed = new() { KeyTable = keyTable, Keytab = keytab };
+
+        new ConfigurationBuilder().AddInMemoryCollection([new("Keytab", keytab), new("KeyTable", keyTable)]).Build().Bind(bound);
+
+        Assert.Equal((expected, expected), (bound.Keytab, reversed.Keytab));
+    }
+
+    [Fact]
+    public void The_name_that_set_the_keytab_can_clear_it()
+    {
+        ServerKerberosOptions first = new() { Keytab = "zk.keytab" }, second = new() { KeyTable = "zk.keytab" };
+        IConfiguration unrelated = new ConfigurationBuilder().AddInMemoryCollection([new("DefaultRealm", "SHOP")]).Build();
+        unrelated.Bind(first);
+        unrelated.Bind(second);
+
+        (first.Keytab, second.KeyTable) = (null, null);
+
+        Assert.Null(first.Keytab);
+        Assert.Null(second.Keytab);
+    }
 }
