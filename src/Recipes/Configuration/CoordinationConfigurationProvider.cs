@@ -13,6 +13,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
     private readonly ConfigurationLoader _loader;
     private readonly DeletionRun _deletions;
     private readonly SourceProgress _progress;
+    private readonly FallbackWriter _fallbackWriter;
 
     /// <summary>Guards replacing the state, notifying listeners and writing the fallback file.</summary>
     private readonly Lock _gate = new();
@@ -27,6 +28,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         _keys = new(roots, source.Layout, problem => Log.Ignored(source.Root, problem));
         _changes = new(source.IsSecret);
         _deletions = new(source.Time);
+        _fallbackWriter = new(source.Time);
         _progress = new(_root, roots, source.Layout);
         _loader = new(source, registration, roots, this, Log);
         Values = registration.Immediate?.Values ?? ConfigurationValues.Empty;
@@ -94,6 +96,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         Registration.Providers.TryRemove(this, out _);
         _loader.Dispose();
         _reporter?.Dispose();
+        _fallbackWriter.Dispose();
     }
 
     public override string ToString() => $"{nameof(CoordinationConfigurationProvider)} for {_root}";
@@ -334,8 +337,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
     {
         ConfigurationValues? inFile = _state.Saved;
         (_state, Values) = (next, next.Values);
-        if (next.Saved is { } saved && saved != inFile && Registration.Tool is null)
-            Fallback?.Write(saved.Keys);
+        if (next.Saved is { } saved && saved != inFile && Registration.Tool is null && Fallback is { } file)
+            _fallbackWriter.Save(file, saved);
         if (notify)
             _state = next with { ListenerError = NotifyListeners() };
     }

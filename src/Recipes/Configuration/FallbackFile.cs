@@ -37,10 +37,11 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
         }
     }
 
-    public void Write(IReadOnlyDictionary<string, string?> keys)
+    /// <returns>False if the write failed. The failure of a retry is not logged.</returns>
+    public bool Write(IReadOnlyDictionary<string, string?> keys, bool isRetry = false)
     {
         if (keys.Count == 0)
-            return;
+            return true;
 
         // Several processes can share the file, so each write has its own temporary file.
         string temporary = $"{path}.{Guid.NewGuid():N}.new";
@@ -50,6 +51,7 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
             {
                 WriteNew(temporary, keys);
                 File.Move(temporary, path, overwrite: true);
+                return true;
             }
             finally
             {
@@ -58,7 +60,9 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log.FallbackFailed(path, e);
+            if (!isRetry)
+                log.FallbackFailed(path, e);
+            return false;
         }
     }
 

@@ -31,6 +31,28 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         _directory.Dispose();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Failed_write_of_the_fallback_file_is_retried_after_a_delay_or_at_disposal(bool disposes)
+    {
+        // A directory blocks the rename on every system, as a reader does on Windows.
+        Directory.CreateDirectory(FallbackFile);
+        var time = new ObservedTimeProvider();
+        IConfigurationRoot root = await BuildAsync(source => (source.Time, source.ReportStatus) = (time, false));
+        ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(_log));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Directory.Delete(FallbackFile);
+
+        if (disposes)
+            ((IDisposable)root).Dispose();
+        else
+            time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Contains("19", await File.ReadAllTextAsync(FallbackFile), StringComparison.Ordinal);
+        Assert.Single(_log.GetSnapshot(), static record => record.Id.Id == 3204);
+    }
+
     [Fact]
     public async Task Deleting_a_required_root_keeps_the_values_and_the_fallback_file_and_logs_once()
     {
