@@ -25,7 +25,7 @@ internal readonly struct LeaveContext : ICriticalNotifyCompletion
     }
 
     /// <inheritdoc/>
-    public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
+    public void OnCompleted(Action continuation) => ThreadPool.QueueUserWorkItem(static action => action(), continuation, preferLocal: false);
 
     /// <inheritdoc/>
     public void UnsafeOnCompleted(Action continuation) =>

@@ -26,7 +26,7 @@ public static class ApplicationRegistry
     public static async Task<IReadOnlyList<RegisteredApplication>> ListAsync(ICoordinationClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ZnodeChildren records;
         try
         {
@@ -53,7 +53,7 @@ public static class ApplicationRegistry
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(name);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (name.Contains('/') || !ZnodePath.TryParse($"{RegistryPath}/{name}", null, out ZnodePath path))
             return null;
         if (await client.TryGetAsync(path, cancellationToken) is not { } znode)

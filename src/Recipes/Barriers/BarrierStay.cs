@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -9,7 +10,7 @@ internal sealed class BarrierStay(RecipeContext context, BarrierMembers members)
     public async ValueTask LeaveAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         TimeSpan wait = LockTimeout.Of(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ObjectDisposedException.ThrowIf(Interlocked.Exchange(ref _left, 1) != 0, this);
         bool together = false;
         try
@@ -31,7 +32,7 @@ internal sealed class BarrierStay(RecipeContext context, BarrierMembers members)
     {
         if (Interlocked.Exchange(ref _left, 1) != 0)
             return;
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await context.Cleanups.WaitAsync(members.WithdrawAsync());
     }
 }

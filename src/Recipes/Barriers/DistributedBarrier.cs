@@ -11,7 +11,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
 
     public async ValueTask<bool> CloseAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         byte[] data = Encoding.UTF8.GetBytes(RecipeContext.DefaultIdentity);
         while (true)
         {
@@ -33,7 +33,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
 
     public async ValueTask<bool> OpenAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         long? closedBy = null;
         while (true)
         {
@@ -57,7 +57,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
     public async ValueTask WaitAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         TimeSpan wait = LockTimeout.Of(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (!await WaitLimit.RunAsync(context, path, wait, WaitUntilOpenAsync, cancellationToken))
             throw new TimeoutException($"{TimeoutText.After(wait)} waiting for the barrier {path} to open.");
     }

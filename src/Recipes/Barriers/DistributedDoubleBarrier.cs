@@ -19,7 +19,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
     public async ValueTask<IBarrierStay> EnterAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         TimeSpan wait = LockTimeout.Of(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         var members = new BarrierMembers(context, path, participants);
         bool entered = false;
         try

@@ -33,7 +33,7 @@ internal sealed class ZnodeCache : IZnodeCache, IDisposable
 
     public async ValueTask<ZnodeCacheView> GetAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await _latest.WaitForAsync(static _ => true, cancellationToken);
     }
 

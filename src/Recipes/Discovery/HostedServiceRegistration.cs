@@ -104,7 +104,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
 
     public async ValueTask DisposeAsync()
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Dispose();
         await WithdrawAsync();
     }
@@ -190,7 +190,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
 
     private async Task FollowReadinessAsync(HealthCheckService checks, string tag)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         using var interval = new PeriodicTimer(_options.ReadinessInterval, _context.Time);
         try
         {

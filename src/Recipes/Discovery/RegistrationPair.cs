@@ -31,7 +31,7 @@ internal sealed class RegistrationPair : IServiceRegistration
 
     public async ValueTask UpdateAsync(ServiceInstance instance, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Task written;
 
         // Start both writes under the lock, so that concurrent updates leave the same data in both znodes.

@@ -11,7 +11,7 @@ internal sealed class ServiceDirectory(RecipeContext context, ZnodePath basePath
 
     public async ValueTask<IReadOnlyList<string>> GetServicesAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         try
         {
             return [.. (await context.Client.GetChildrenAsync(basePath, cancellationToken)).Names.Order(StringComparer.Ordinal)];
@@ -25,7 +25,7 @@ internal sealed class ServiceDirectory(RecipeContext context, ZnodePath basePath
     public async ValueTask<IReadOnlyList<ServiceInstance>> GetInstancesAsync(string service, CancellationToken cancellationToken = default)
     {
         ZnodePath path = basePath / service;
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ZnodeChildren children;
         try
         {

@@ -46,7 +46,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
     public async ValueTask UpdateAsync(ServiceInstance instance, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(instance);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Task written;
         lock (_gate)
         {

@@ -11,7 +11,7 @@ internal sealed class SharedDirectory(ServiceDirectory shared, ServiceDirectory 
 {
     public async ValueTask<IReadOnlyList<string>> GetServicesAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IReadOnlyList<string> outside = await shared.GetServicesAsync(cancellationToken);
         IReadOnlyList<string> inside = await OrNoneAsync(local.GetServicesAsync(cancellationToken));
         return [.. outside.Union(inside, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
@@ -19,7 +19,7 @@ internal sealed class SharedDirectory(ServiceDirectory shared, ServiceDirectory 
 
     public async ValueTask<IReadOnlyList<ServiceInstance>> GetInstancesAsync(string service, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IReadOnlyList<ServiceInstance> outside = await shared.GetInstancesAsync(service, cancellationToken);
         return Union(outside, await OrNoneAsync(local.GetInstancesAsync(service, cancellationToken)));
     }

@@ -29,7 +29,7 @@ internal sealed class Group : IGroup
 
     public async ValueTask<IReadOnlyList<GroupMember>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IReadOnlyList<string> names = await _context.Client.NamesAsync(Path, cancellationToken);
         Znode?[] znodes = await Task.WhenAll(names.Select(name => _context.Client.TryGetAsync(Path / name, cancellationToken).AsTask()));
         return [.. znodes.OfType<Znode>().Where(IsMember).Select(ToMember)];

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -12,13 +10,11 @@ namespace Coordination.Recipes;
 /// </summary>
 internal static class KeptPaths
 {
-    private static readonly ConditionalWeakTable<ICoordinationClient, ConcurrentDictionary<ZnodePath, object>> Handles = [];
-
     /// <summary>Reserves a path unless another handle has reserved it. Returns whether this handle has the reservation.</summary>
     public static bool TryTake(ICoordinationClient client, ZnodePath path, object handle) =>
-        ReferenceEquals(Handles.GetOrCreateValue(client).GetOrAdd(path, handle), handle);
+        ReferenceEquals(ClientState.Of(client).KeptPaths.GetOrAdd(path, handle), handle);
 
     /// <summary>Releases a path for the next handle. Does nothing if this handle has not reserved it.</summary>
     public static void Release(ICoordinationClient client, ZnodePath path, object handle) =>
-        Handles.GetOrCreateValue(client).TryRemove(new(path, handle));
+        ClientState.Of(client).KeptPaths.TryRemove(new(path, handle));
 }

@@ -60,7 +60,7 @@ internal sealed class PersistentNode : IPersistentNode
     public async ValueTask SetAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(IPersistentNode));
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Task settled;
         lock (_gate)
         {
@@ -78,7 +78,7 @@ internal sealed class PersistentNode : IPersistentNode
 
     public async ValueTask WaitUntilPresentAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (!_isInert)
             await Status.WaitForAsync(static status => status.State == PersistentNodeState.Present, cancellationToken);
     }
@@ -88,7 +88,7 @@ internal sealed class PersistentNode : IPersistentNode
         Task removal;
         lock (_gate)
             removal = _removal ??= InBackgroundAsync(RemoveAsync);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await _context.Cleanups.WaitAsync(Task.WhenAny(removal, _end.Refused));
 
         // A non-ephemeral znode outlives its session, and the caller may close the client next. Wait up to one more session timeout, so

@@ -15,7 +15,7 @@ public sealed record ApplicationSurvey(IReadOnlyList<RegisteredApplication> Appl
     public static async Task<ApplicationSurvey> ReadAsync(ICoordinationClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IReadOnlyList<string> names;
         try
         {

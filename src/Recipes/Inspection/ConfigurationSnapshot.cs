@@ -73,7 +73,7 @@ public sealed class ConfigurationSnapshot
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(source);
         ZnodePath[] roots = ConfigurationRoots.PathsOf(source);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return new(source, roots, (await SubtreeSnapshot.ReadAsync(client, roots, cancellationToken)).Znodes);
     }
 

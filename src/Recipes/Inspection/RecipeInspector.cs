@@ -54,7 +54,7 @@ public static class RecipeInspector
         ICoordinationClient client, ZnodePath root, RecipeScanOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         var scan = new RecipeScan(client, options ?? new());
         await scan.RunAsync(root, cancellationToken);
         return Recognize(scan.Relevant) with { Skipped = [.. scan.Skipped.Order()] };

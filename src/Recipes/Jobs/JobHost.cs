@@ -38,7 +38,7 @@ internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLi
 
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         foreach ((JobRunner runner, _) in _running)
             runner.Context.Cleanups.BeginShutdown();
         await _stop.CancelAsync();

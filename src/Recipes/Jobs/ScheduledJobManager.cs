@@ -20,7 +20,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     /// <returns>The jobs.</returns>
     public async Task<IReadOnlyList<ScheduledJobStatus>> ListAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         List<ScheduledJobStatus> jobs = [];
         IReadOnlyList<string> names = await JobStore.ListAsync(_context.Client, BasePath, cancellationToken);
         foreach (string[] batch in names.Order(StringComparer.Ordinal).Chunk(MaxInFlight))
@@ -48,7 +48,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     public async Task<ScheduledJobStatus?> GetAsync(string name, CancellationToken cancellationToken = default)
     {
         JobStore store = StoreOf(name);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await ReadAsync(store, cancellationToken);
     }
 
@@ -96,7 +96,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     private async Task<ScheduledJobStatus> RequestAsync(
         JobStore store, Func<JobRecord, IReadOnlyList<string>, JobRecord> request, CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
 
         // A refusal writes nothing, so it must rest on neither a lagging server nor a znode that this client may not read.
         await _context.Client.SyncAsync(store.Path, cancellationToken);
@@ -145,7 +145,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
 
     private async Task<ScheduledJobStatus> ChangeAsync(JobStore store, Func<JobRecord, JobRecord> change, CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ZnodeStat? instances = await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken);
         while (true)
         {

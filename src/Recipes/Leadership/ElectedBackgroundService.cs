@@ -76,7 +76,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
     /// <returns>A task that represents the asynchronous dispose operation.</returns>
     public async ValueTask DisposeAsync()
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         _latch?.Cleanups.BeginShutdown();
         await _stop.CancelAsync();
 
@@ -113,7 +113,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
 
     private async Task StopLoopAsync(CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         _latch?.Cleanups.BeginShutdown();
         await _stop.CancelAsync();
         try

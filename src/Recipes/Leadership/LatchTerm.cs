@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -65,7 +66,7 @@ internal sealed class LatchTerm : LeaderTerm
     public override async ValueTask DisposeAsync()
     {
         Volatile.Write(ref _resigned, 1);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         _longest?.Dispose();
         _onReleaseRequested.Unregister();
         await _hold.ReleaseAsync();

@@ -50,7 +50,7 @@ internal sealed class LeaderLatch : ILeaderLatch
     public async ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_disposedToken.IsCancellationRequested, this);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposedToken);
         try
         {
@@ -77,7 +77,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         while (true)
         {
             // Leave the context in every iteration, because each MoveNextAsync call resumes in the consumer's synchronization context.
-            await CallerContext.Leave();
+            await LeaveContext.Now();
             if (await NextTermAsync(cancellationToken) is not { } term)
                 yield break;
 
@@ -87,7 +87,7 @@ internal sealed class LeaderLatch : ILeaderLatch
             }
             finally
             {
-                await CallerContext.Leave();
+                await LeaveContext.Now();
                 await term.DisposeAsync();
             }
         }
@@ -95,7 +95,7 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     public async ValueTask<IReadOnlyList<Participant>> GetParticipantsAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IReadOnlyList<ContenderView> views = await _queue.Inspector.InspectAsync(cancellationToken);
         return [.. views.Select(static (v, i) => new Participant(
             v.Text, i == 0, v.Path, DateTimeOffset.FromUnixTimeMilliseconds(v.Stat.Ctime)))];
@@ -103,7 +103,7 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     public async ValueTask<bool> RequestHandoverAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await _queue.Inspector.RequestReleaseAsync(cancellationToken);
     }
 
@@ -115,7 +115,7 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     private async Task DisposeOnceAsync()
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         _joining.Dispose();
         await _disposed.CancelAsync();
         if (Volatile.Read(ref _term) is { } term)

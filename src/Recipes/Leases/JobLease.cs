@@ -19,7 +19,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
     public async ValueTask<IJobRun?> TryBeginAsync(TimeSpan interval = default, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(interval, TimeSpan.Zero);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         while (true)
         {
             await EnsureAsync(cancellationToken);
@@ -84,7 +84,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
 
         public async ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default)
         {
-            await CallerContext.Leave();
+            await LeaveContext.Now();
             CancellationToken lost = hold.HandleLostToken;
             byte[] mark = Encoding.UTF8.GetBytes(Invariant($"{identity} {hold.FencingToken}"));
             OutcomeUnknownException? unknownOutcome = null;

@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -18,7 +19,7 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
         TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         LockTimeout.Check(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await AttemptAsync(timeout, cancellationToken);
     }
 
@@ -28,7 +29,7 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
 
     public async ValueTask<IReadOnlyList<LockQueue>> InspectAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await Task.WhenAll(locks.Select(part => part.InspectAsync(cancellationToken).AsTask()));
     }
 

@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -29,7 +30,7 @@ internal sealed class DistributedLock : IDistributedLock
         TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         LockTimeout.Check(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await _request.RunAsync(timeout, position: null, cancellationToken) is { } hold ? new LockHandle(hold, MaximumHoldTime) : null;
     }
 
@@ -44,20 +45,20 @@ internal sealed class DistributedLock : IDistributedLock
 
     public async ValueTask<LockQueue> InspectAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return new(Name, LockContender.Describe(await _request.Queue.Inspector.InspectAsync(cancellationToken)));
     }
 
     public async ValueTask<bool> RequestReleaseAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await _request.Queue.Inspector.RequestReleaseAsync(cancellationToken);
     }
 
     private async ValueTask<IDistributedLockHandle> AcquireOrThrowAsync(TimeSpan? timeout, IProgress<int>? position, CancellationToken cancellationToken)
     {
         TimeSpan wait = LockTimeout.Of(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Hold hold = await _request.RunAsync(wait, position, cancellationToken)
             ?? throw LockTimeout.Passed($"the lock {LockTimeout.Describe(Name, _request.Queue.Path)}", wait, Name);
         return new LockHandle(hold, MaximumHoldTime);

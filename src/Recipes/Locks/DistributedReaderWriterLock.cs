@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -34,7 +35,7 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
         TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         LockTimeout.Check(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await ReadAsync(timeout, position: null, cancellationToken);
     }
 
@@ -53,7 +54,7 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
         TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         LockTimeout.Check(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await WriteAsync(timeout, position: null, cancellationToken);
     }
 
@@ -70,13 +71,13 @@ internal sealed class DistributedReaderWriterLock : IDistributedReaderWriterLock
 
     public async ValueTask<LockQueue> InspectAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return new(Name, LockContender.Describe(await _read.Queue.Inspector.InspectAsync(cancellationToken)));
     }
 
     public async ValueTask<bool> RequestReleaseAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await _read.Queue.Inspector.RequestReleaseAsync(cancellationToken);
     }
 

@@ -51,7 +51,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         LockTimeout.Check(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await AttemptAsync(timeout, position: null, cancellationToken);
     }
 
@@ -70,7 +70,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     {
         Check(count);
         LockTimeout.Check(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await AttemptAsync(count, timeout, cancellationToken);
     }
 
@@ -83,7 +83,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
 
     public async ValueTask<LockQueue> InspectAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IReadOnlyList<ContenderView> leases = await _leases.Queue.Inspector.InspectAsync(cancellationToken);
         IReadOnlyList<ContenderView> entryLock = await EntryLock(1).Inspector.InspectAsync(cancellationToken);
 

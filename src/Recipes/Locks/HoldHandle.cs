@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -50,12 +51,12 @@ internal abstract class HoldHandle(Hold hold, Type type, TimeSpan? maximumHoldTi
     public ValueTask DisposeAsync()
     {
         Volatile.Write(ref _disposed, 1);
-        return new(CallerContext.Leave().IsCompleted ? Hold.ReleaseAsync() : ReleaseInBackgroundAsync());
+        return new(LeaveContext.Now().IsCompleted ? Hold.ReleaseAsync() : ReleaseInBackgroundAsync());
     }
 
     private async Task ReleaseInBackgroundAsync()
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await Hold.ReleaseAsync();
     }
 }

@@ -30,7 +30,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
 
     public async ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Hold[] holds = [.. Kept];
         if (holds.Length == 0 || !Array.TrueForAll(holds, static hold => hold.IsHeld))
             return false;
@@ -64,7 +64,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await ReleaseAsync();
     }
 

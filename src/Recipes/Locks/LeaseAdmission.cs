@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Reactive.Disposables;
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -21,15 +20,13 @@ internal sealed class LeaseAdmission
     private const int NamesPerRead = 8;
     private const string CountSuffix = "x-";
 
-    private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission>> OfClients = [];
-
     private readonly ICoordinationClient _client;
     private readonly ZnodePath _entryLock;
     private readonly ZnodePath _leases;
     private readonly int _maxCount;
     private readonly Channel<bool> _signal = SignalChannel.Create();
 
-    // Guards _waiters. It is the same dictionary from OfClients that WaitAsync locks.
+    // Guards _waiters. It is the same dictionary from ClientState that WaitAsync locks.
     private readonly object _gate;
     private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
 
@@ -49,7 +46,7 @@ internal sealed class LeaseAdmission
         ICoordinationClient client, ZnodePath path, int maxCount, string name, CancellationToken cancellationToken)
     {
         var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Dictionary<(ZnodePath, int), LeaseAdmission> all = OfClients.GetOrCreateValue(client);
+        Dictionary<(ZnodePath, int), LeaseAdmission> all = ClientState.Of(client).LeaseAdmissions;
         LeaseAdmission? admission;
         bool isNew;
         lock (all)

@@ -21,7 +21,7 @@ internal sealed class WriteLockHandle(Hold hold, LockDowngrade downgrade, TimeSp
     public async ValueTask<IDistributedLockHandle> DowngradeToReadLockAsync(CancellationToken cancellationToken = default)
     {
         Hold write = Checked;
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         Hold read = await downgrade.RunAsync(write, cancellationToken);
         await DisposeAsync();
         return new LockHandle(read, _maximumHoldTime);

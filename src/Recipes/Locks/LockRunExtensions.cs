@@ -88,7 +88,7 @@ public static class LockRunExtensions
     private static async Task<T> RunUnderAsync<T>(
         IDistributedLock mutex, TimeSpan? timeout, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         IDistributedLockHandle handle = await mutex.AcquireAsync(timeout, cancellationToken);
         T result = default!;
         Exception? failure = null;

@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -18,7 +19,7 @@ internal static class LockTimeout
         where THandle : class
     {
         TimeSpan wait = Of(timeout);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await attempt(wait) ?? throw Passed(what, wait);
     }
 

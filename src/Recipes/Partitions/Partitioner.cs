@@ -31,7 +31,7 @@ internal sealed class Partitioner : IPartitioner
     public async Task RunAsync(Func<Partition, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         var shares = new Dictionary<string, Share>(StringComparer.Ordinal);
         var ending = new List<Task>();
         IPersistentNode member = _group.Join();

@@ -52,7 +52,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <returns>The contender, and the queue if it could be read.</returns>
     public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
-        LocalWaiter? waiter = rules.Places == 1 ? LocalQueues.Of(context.Client).Enter(Path, Kind) : null;
+        LocalWaiter? waiter = rules.Places == 1 ? ClientState.Of(context.Client).LocalQueues.Enter(Path, Kind) : null;
         Contender? contender = null;
         try
         {

@@ -105,7 +105,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public async ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (!IsHeld)
             return false;
 

@@ -32,7 +32,7 @@ internal static class ObservableReading
         this IObservable<T> source, Func<T, T, T> merge, [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : class
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         var slot = new Slot<T>(merge);
         using IDisposable subscription = source.Subscribe(slot);
         await foreach (bool _ in slot.Signals.ReadAllAsync(cancellationToken))
@@ -40,7 +40,7 @@ internal static class ObservableReading
             if (slot.Take() is not { } value)
                 continue;
             yield return value;
-            await CallerContext.Leave();
+            await LeaveContext.Now();
         }
     }
 

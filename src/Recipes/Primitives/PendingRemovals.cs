@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -12,12 +11,10 @@ namespace Coordination.Recipes;
 /// </summary>
 internal static class PendingRemovals
 {
-    private static readonly ConditionalWeakTable<ICoordinationClient, ConcurrentDictionary<Task, ZnodePath>> InFlight = [];
-
     /// <summary>Tracks a removal from a queue until it ends. The returned task has the removal's outcome.</summary>
     public static async Task NoteAsync(ICoordinationClient client, ZnodePath queue, Task removal)
     {
-        ConcurrentDictionary<Task, ZnodePath> removals = InFlight.GetOrCreateValue(client);
+        ConcurrentDictionary<Task, ZnodePath> removals = ClientState.Of(client).PendingRemovals;
         removals[removal] = queue;
         try
         {
@@ -33,7 +30,7 @@ internal static class PendingRemovals
     /// <exception cref="ConnectionUnavailableException">Removals are pending and the client cannot connect.</exception>
     public static async Task WaitAsync(ICoordinationClient client, ZnodePath queue, CancellationToken cancellationToken)
     {
-        Task[] removals = [.. InFlight.GetOrCreateValue(client).Where(pair => pair.Value == queue).Select(static pair => pair.Key)];
+        Task[] removals = [.. ClientState.Of(client).PendingRemovals.Where(pair => pair.Value == queue).Select(static pair => pair.Key)];
         if (removals.Length > 0)
             await client.ConnectAsync(cancellationToken);
         foreach (Task removal in removals)

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -14,8 +13,6 @@ internal sealed class UpdateQueue
 {
     // How many updates in a row may skip the read by reusing the previous result. Without a limit, this client could starve others.
     private const int MaxSkippedReads = 3;
-
-    private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<ZnodePath, UpdateQueue>> OfClients = [];
 
     private readonly SemaphoreSlim _gate = new(1);
     private readonly ICoordinationClient _client;
@@ -34,7 +31,7 @@ internal sealed class UpdateQueue
     public static async Task<T> RunAsync<T>(
         ICoordinationClient client, ZnodePath path, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
     {
-        Dictionary<ZnodePath, UpdateQueue> all = OfClients.GetOrCreateValue(client);
+        Dictionary<ZnodePath, UpdateQueue> all = ClientState.Of(client).UpdateQueues;
         UpdateQueue? queue;
         long arrival;
         lock (all)

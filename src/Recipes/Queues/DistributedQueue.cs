@@ -22,7 +22,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     public async ValueTask PutAsync(ReadOnlyMemory<byte> data, QueuePlace place = default, CancellationToken cancellationToken = default)
     {
         ZnodePath name = Path / QueueItemName.Of(options.Kind, place);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ReadOnlyMemory<byte> content = options.Kind == QueueKind.Simple ? data : QueueEnvelope.Wrap(data.Span);
         while (true)
         {
@@ -42,18 +42,18 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
 
     public async IAsyncEnumerable<IQueueItem> TakeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         using var reader = new QueueReader(context, Path, _locks, options.Kind);
         while (true)
         {
             yield return await reader.NextAsync(cancellationToken);
-            await CallerContext.Leave();
+            await LeaveContext.Now();
         }
     }
 
     public async ValueTask<int> CountAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return QueueItemName.InOrder(options.Kind, await context.Client.NamesAsync(Path, cancellationToken)).Count();
     }
 

@@ -34,7 +34,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
 
     public async ValueTask DisposeAsync()
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await context.Cleanups.WaitAsync(itemLock.ReleaseAsync());
     }
 
@@ -45,7 +45,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
     /// <summary>Deletes the item if it is still locked. <paramref name="more"/> adds operations to the same transaction.</summary>
     private async ValueTask<bool> EndAsync(Func<IZnodeTransaction, IZnodeTransaction> more, CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         while (!HandleLostToken.IsCancellationRequested && !itemLock.IsReleased)
         {
             // The next consumer reuses the lock's name, so a request that waits for a connection must not be sent in a later session.

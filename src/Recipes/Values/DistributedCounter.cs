@@ -12,19 +12,19 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
 
     public async ValueTask<long> GetAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return Read(await context.Client.TryGetAsync(path, cancellationToken));
     }
 
     public async ValueTask<CounterResult> AddAsync(long delta, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await UpdateQueue.RunAsync(context.Client, path, queue => AddExclusiveAsync(queue, delta, cancellationToken), cancellationToken);
     }
 
     public async ValueTask SetAsync(long value, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ReadOnlyMemory<byte> data = Write(value);
         while (true)
         {

@@ -60,14 +60,14 @@ internal sealed class SharedValue<T> : ISharedValue<T>
 
     public async ValueTask<Versioned<T>> GetAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return ToValue(await _context.Client.TryGetAsync(Path, cancellationToken), Freshness.Live);
     }
 
     public async ValueTask<Versioned<T>?> TrySetAsync(Versioned<T> expected, T value, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(expected);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return !IsOutdated(expected) && await TryWriteAsync(expected, _format.Write(value), cancellationToken) is { } stat
             ? Written(value, stat)
             : null;
@@ -75,7 +75,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
 
     public async ValueTask<Versioned<T>> SetAsync(T value, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         ReadOnlyMemory<byte> data = _format.Write(value);
         while (true)
         {
@@ -102,7 +102,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     public async ValueTask<Versioned<T>> UpdateAsync(Func<T, T> change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await UpdateQueue.RunAsync(_context.Client, Path, queue => UpdateExclusiveAsync(queue, change, cancellationToken), cancellationToken);
     }
 

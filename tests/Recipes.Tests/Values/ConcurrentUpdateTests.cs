@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -62,7 +63,7 @@ public sealed class ConcurrentUpdateTests
             Interlocked.Increment(ref attempts);
             return outage.Task;
         };
-        await CallerContext.Leave();
+        await LeaveTestContext();
         Task[] calls = [.. Enumerable.Range(0, 10).Select(_ => client.CreateCounter(Path).AddAsync(1).AsTask())];
 
         outage.SetException(new ConnectionUnavailableException("No server responded.", Path));
@@ -83,7 +84,7 @@ public sealed class ConcurrentUpdateTests
         var resume = new TaskCompletionSource();
         client.Before = (_, _, token) => resume.Task.WaitAsync(token);
         using var cancel = new CancellationTokenSource();
-        await CallerContext.Leave();
+        await LeaveTestContext();
         Task<CounterResult> first = counter.AddAsync(1).AsTask();
         Task<CounterResult> canceled = counter.AddAsync(10, cancel.Token).AsTask();
         Task<CounterResult> overflowing = counter.AddAsync(long.MaxValue).AsTask();
@@ -96,4 +97,6 @@ public sealed class ConcurrentUpdateTests
         await Assert.ThrowsAsync<OverflowException>(() => overflowing);
         Assert.Equal((1, 3), ((await first).Value, (await last).Value));
     }
+
+    private static ConfiguredTaskAwaitable LeaveTestContext() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 }

@@ -35,7 +35,7 @@ public sealed class ConfigurationRollout
         ICoordinationClient client, ZnodePath root, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await new ConfigurationRollout(client, root, TimeProvider.System, []).WaitAsync(TimeSpan.Zero, cancellationToken);
     }
 
@@ -54,7 +54,7 @@ public sealed class ConfigurationRollout
         ICoordinationClient client, ZnodePath root, TimeProvider? timeProvider = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, scope: null, cancellationToken));
     }
 
@@ -81,7 +81,7 @@ public sealed class ConfigurationRollout
         ArgumentNullException.ThrowIfNull(source);
         var scope = new Scope(RolloutPaths.Relative(ConfigurationRoots.PathsOf(source)[^1], source.Root).Value, source.Layout);
         ZnodePath root = source.Root;
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, scope, cancellationToken), scope);
     }
 
@@ -98,7 +98,7 @@ public sealed class ConfigurationRollout
     /// <exception cref="TimeoutException">The configuration changes faster than it can be read.</exception>
     public async Task<IReadOnlyList<ConfigurationInstance>> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         using CancellationTokenSource deadline = new(timeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var target = new RolloutTarget(_client, _root, _scope?.Layout);

@@ -19,7 +19,7 @@ public static class ConfigurationLocator
         ICoordinationClient client, ZnodePath root, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await client.SyncAsync(root, cancellationToken);
         var asDocument = new CoordinationConfigurationSource { Root = root.Value, Layout = ConfigurationLayout.JsonDocument };
         return await client.TryGetAsync(root, cancellationToken) is { Stat.NumChildren: <= 2, Data.IsEmpty: false } znode
@@ -38,7 +38,7 @@ public static class ConfigurationLocator
         ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return
         [
             .. (await ListAsync(client, RolloutPaths.Status, path, cancellationToken)).Select(static entry => entry.Root)
@@ -55,7 +55,7 @@ public static class ConfigurationLocator
         ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (RolloutPaths.IsReserved(path))
             return null;
 

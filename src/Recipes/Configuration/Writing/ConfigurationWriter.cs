@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
@@ -16,9 +15,6 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     public const int MaxMessageLength = 1000;
 
     internal const int MaxAttempts = 50;
-
-    /// <summary>ZooKeeper before 3.7 closes the connection when a client asks for its identity, so such a client asks only once.</summary>
-    private static readonly ConditionalWeakTable<ICoordinationClient, string> AuthorsOnOldServers = [];
 
     private readonly ICoordinationClient _client;
     private readonly CoordinationConfigurationSource _source;
@@ -73,9 +69,9 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     public static async Task<string> GetDefaultAuthorAsync(ICoordinationClient client, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
-        if (AuthorsOnOldServers.TryGetValue(client, out string? known))
-            return known;
+        await LeaveContext.Now();
+        if (ClientState.Of(client).ServerLacksWhoAmI)
+            return LocalUser;
 
         try
         {
@@ -86,7 +82,8 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         }
         catch (ServerTooOldException)
         {
-            return AuthorsOnOldServers.GetValue(client, static _ => LocalUser);
+            ClientState.Of(client).ServerLacksWhoAmI = true;
+            return LocalUser;
         }
     }
 
@@ -130,7 +127,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <exception cref="TimeoutException">The znodes change faster than they can be read.</exception>
     public async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         HistoryHead head = await _history.ReadHeadAsync(cancellationToken);
         for (int attempt = 1; attempt <= MaxAttempts; attempt++)
         {
@@ -164,7 +161,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         if (message?.Length > MaxMessageLength)
             throw new ArgumentException($"The message has more than {MaxMessageLength} characters.", nameof(message));
 
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         message ??= plan.Revision is { } revision ? Invariant($"Roll back to revision {revision}") : null;
         return await new ConfigurationTransaction(_client, this, plan, new(_client)).CommitAsync(message, cancellationToken);
     }
@@ -207,7 +204,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <exception cref="AccessDeniedException">The client has no permission to read the configuration or its history.</exception>
     public async Task<IReadOnlyList<ConfigurationRevision>> GetHistoryAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await _history.ListAsync(await ReadAsync(cancellationToken), cancellationToken);
     }
 
@@ -226,7 +223,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// </exception>
     public async Task<ConfigurationPlan> PlanRollbackAsync(long revision, bool force = false, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         StoredConfiguration stored = await ReadAsync(cancellationToken);
         List<ConfigurationRevision> kept = await _history.ListAsync(stored, cancellationToken);
         if (!kept.Exists(entry => entry.Number == revision))
@@ -258,7 +255,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <exception cref="CoordinationException">A revision could not be deleted.</exception>
     public async Task<int> PurgeHistoryAsync(CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         await _client.SyncAsync(Root, cancellationToken);
         int deleted = 0;
         foreach (ZnodePath directory in RolloutPaths.AllOf(RolloutPaths.History, Root))
@@ -281,7 +278,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         List<string> warnings = [];
         foreach ((ZnodePath root, ZnodePath directory) in await ConfigurationLocator.FindHistoriesAsync(client, path, cancellationToken))
         {
@@ -302,7 +299,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     private async Task<ConfigurationCommit> UpdateAsync(
         Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return await UpdateQueue.RunAsync(_client, Root, _ => UpdateExclusiveAsync(plan, message, cancellationToken), cancellationToken);
     }
 

@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -18,7 +19,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (request.RequestUri is not { IsAbsoluteUri: true } wanted || LogicalAddress.Read(wanted) is not { } address)
             return await base.SendAsync(request, cancellationToken);
 

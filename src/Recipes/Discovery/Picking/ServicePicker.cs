@@ -70,7 +70,7 @@ internal sealed class ServicePicker : IServicePicker
 
     public async ValueTask<ServiceInstance> PickAsync(string? key = null, CancellationToken cancellationToken = default)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         return (await ChooseAsync(key, cancellationToken)).Instance;
     }
 
@@ -135,7 +135,7 @@ internal sealed class ServicePicker : IServicePicker
     // outage keeps the first instance list from loading.
     private async Task DetectInitialOutageAsync(Task loaded)
     {
-        await CallerContext.Leave();
+        await LeaveContext.Now();
         if (loaded.IsCompleted || await _probe.FindOutageAsync(loaded, CancellationToken.None) is not { } outage)
             return;
 

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -7,12 +5,8 @@ namespace Coordination.Recipes;
 /// <summary>The <see cref="LocalQueue"/> objects of one client. Each exists only while it has waiters.</summary>
 internal sealed class LocalQueues
 {
-    private static readonly ConditionalWeakTable<ICoordinationClient, LocalQueues> OfClients = [];
-
     private readonly Lock _gate = new();
     private readonly Dictionary<(ZnodePath Path, ContenderKind Kind), LocalQueue> _queues = [];
-
-    public static LocalQueues Of(ICoordinationClient client) => OfClients.GetValue(client, static _ => new());
 
     /// <summary>Adds a caller that is about to create its znode. The caller must eventually call <see cref="LocalWaiter.Leave"/>.</summary>
     public LocalWaiter Enter(ZnodePath path, ContenderKind kind)

@@ -1,0 +1,27 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The state that all recipes of one client share. It lives as long as the client. Lock a plain dictionary to use it.</summary>
+internal sealed class ClientState
+{
+    private static readonly ConditionalWeakTable<ICoordinationClient, ClientState> OfClients = [];
+
+    public LocalQueues LocalQueues { get; } = new();
+
+    public Dictionary<ZnodePath, UpdateQueue> UpdateQueues { get; } = [];
+
+    public Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission> LeaseAdmissions { get; } = [];
+
+    public ConcurrentDictionary<ZnodePath, object> KeptPaths { get; } = new();
+
+    public ConcurrentDictionary<Task, ZnodePath> PendingRemovals { get; } = new();
+
+    /// <summary>ZooKeeper before 3.7 closes the connection when a client asks for its identity, so such a client asks only once.</summary>
+    public bool ServerLacksWhoAmI { get; set; }
+
+    public static ClientState Of(ICoordinationClient client) => OfClients.GetValue(client, static _ => new());
+}
