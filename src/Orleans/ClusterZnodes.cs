@@ -43,7 +43,7 @@ internal sealed class ClusterZnodes
         try
         {
             ZnodeChildren children = await _client.GetChildrenAsync(Table, cancellationToken);
-            return ([.. children.Names.Where(static name => SiloAddress.TryParse(name, out _)).Select(name => Table / name)], children.Stat);
+            return ([.. children.Names.Where(static name => SiloAddress.TryParse(name, null, out _)).Select(name => Table / name)], children.Stat);
         }
         catch (ZnodeNotFoundException)
         {

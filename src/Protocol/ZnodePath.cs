@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Text.Json.Serialization;
 
 namespace Coordination.Protocol;
@@ -118,7 +119,7 @@ public readonly record struct ZnodePath : ISpanParsable<ZnodePath>, IComparable<
             if (element.IsEmpty)
                 return Invariant($"it has an empty segment at position {elementStart}");
             if (element is "." or "..")
-                return Invariant($"it has the relative segment '{element}' at position {elementStart}");
+                return string.Create(CultureInfo.InvariantCulture, $"it has the relative segment '{element}' at position {elementStart}");
             elementStart = i + 1;
         }
 

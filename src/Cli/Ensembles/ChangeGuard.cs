@@ -127,7 +127,8 @@ internal static class ChangeGuard
 
         return await IsRunningAsync(joining, status, cancellationToken)
             ? null
-            : Invariant($"Server {joining.Id} is not known to follow the leader. Start it with a member list that has the current members and itself, ")
+            : Invariant($"Server {joining.Id} is not known to follow the leader. ")
+                + "Start it with a member list that has the current members and itself, "
                 + "and name all servers in --server.";
     }
 

@@ -96,7 +96,7 @@ internal static class EnsembleFiles
         string Loopback(string key) => member.IsLoopback ? $"\n{key}={member.Host}" : "";
         IEnumerable<string> servers = plan.Members.Select(static other =>
             Invariant($"server.{other.Id}={new QuorumAddress(other.Host, other.Ports.Quorum, other.Ports.Election)}"));
-        return $"""
+        return Invariant($"""
             # Member {member.Id} of {plan.Members.Count}. The server rewrites this file when the members change.
             dataDir={member.DataDirectory}
             tickTime=2000
@@ -143,7 +143,7 @@ internal static class EnsembleFiles
             standaloneEnabled=false
             {string.Join('\n', servers)}
 
-            """;
+            """);
     }
 
     private static void CreateDirectory(string path, List<string> created)

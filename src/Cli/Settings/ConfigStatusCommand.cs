@@ -35,8 +35,8 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
         {
             call.Output.Table(["APPLICATION", "HOST", "PROCESS", "STATE", "ZXID", "REASON"], instances.Select(static IReadOnlyList<string?> (instance) =>
             [
-                instance.Application, instance.Host, Invariant(
-                    $"{instance.ProcessId}"), RolloutText.NameOf(instance.State), Formats.Hex(instance.Zxid),
+                instance.Application, instance.Host,
+                Invariant($"{instance.ProcessId}"), RolloutText.NameOf(instance.State), Formats.Hex(instance.Zxid),
                 instance.Reason,
             ]));
         }

@@ -73,8 +73,8 @@ internal sealed class UiCommand : CliCommand
         catch (Exception e) when (e is IOException or SocketException)
         {
             throw new CliException(
-                ExitCodes.AddressRefused, Invariant(
-                    $"Cannot listen on 127.0.0.1:{port}: {e.GetBaseException().Message.TrimEnd('.')}. Choose another --port."), e);
+                ExitCodes.AddressRefused,
+                Invariant($"Cannot listen on 127.0.0.1:{port}: {e.GetBaseException().Message.TrimEnd('.')}. Choose another --port."), e);
         }
 
         string url = app.Urls.Single() + (token is null ? "/" : $"/#token={token}");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 
 namespace Coordination.Cli.Znodes;
 
@@ -20,7 +21,7 @@ internal static class ZnodeOptions
         HelpName = "n",
         CustomParser = result =>
         {
-            if (int.TryParse(result.Tokens[0].Value, out int number) && number >= minimum)
+            if (int.TryParse(result.Tokens[0].Value, CultureInfo.InvariantCulture, out int number) && number >= minimum)
                 return number;
             result.AddError(Invariant($"{name} needs a whole number of at least {minimum}, but is '{result.Tokens[0].Value}'."));
             return null;

@@ -49,7 +49,10 @@ internal static class EnsembleRisks
         from line in MemberReports.Lines(server, "differs")
         let own = server.Id.GetValueOrDefault()
         group new EnsembleRisk(
-            "differing-settings", Invariant($"According to {Name(server)}, voter {line.Id} has a different {line.Name}."), Sentence(line.Text), IsSevere: false)
+            "differing-settings",
+            Invariant($"According to {Name(server)}, voter {line.Id} has a different {line.Name}."),
+            Sentence(line.Text),
+            IsSevere: false)
         by (line.Name, Math.Min(own, line.Id), Math.Max(own, line.Id)) into pair
         select pair.First();
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Coordination.Client;
 
@@ -28,7 +29,7 @@ internal static class EnsembleView
     private static JsonObject Describe(EnsembleStatus status, EnsembleServer server) => new()
     {
         ["address"] = server.Address,
-        ["id"] = server.Id?.ToString(),
+        ["id"] = server.Id?.ToString(CultureInfo.InvariantCulture),
         ["role"] = MemberReports.FollowsWithoutVote(status, server) ? "NonVoter" : server.Role.ToString(),
         ["problem"] = server.Problem,
         ["zxid"] = server.Zxid is { } zxid ? ViewJson.Hex(zxid.Value) : null,

@@ -103,8 +103,9 @@ internal sealed class HealthChecks(
 
     private static Problem? Check(ServiceDescription service) =>
         service.Instances.Count(static instance => instance.IsAvailable) is var available && available < service.Instances.Count
-            ? new(service.Name, Invariant(
-                $"{available} of {Count(service.Instances.Count, "instance")} available."), IsSevere: available == 0) { Path = service.Path.Value }
+            ? new(service.Name,
+                Invariant($"{available} of {Count(service.Instances.Count, "instance")} available."),
+                IsSevere: available == 0) { Path = service.Path.Value }
             : null;
 
     public static bool IsOverrunning(ScheduledJobStatus job) =>

@@ -45,7 +45,7 @@ internal static class ServiceEndpoint
                 $"Service '{service}' has no port to advertise because it listens on no TCP address. Set Port or SslPort.");
         if (port is <= 0 or > ushort.MaxValue || sslPort is <= 0 or > ushort.MaxValue)
             throw new InvalidOperationException(
-                $"Service '{service}' has an invalid port (port {port?.ToString() ?? "none"}, TLS port {sslPort?.ToString() ?? "none"}). "
+                Invariant($"Service '{service}' has an invalid port (port {port ?? (object)"none"}, TLS port {sslPort ?? (object)"none"}). ")
                 + "Ports must be between 1 and 65535.");
 
         string address = options.Address ?? host ?? OwnAddress();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace Coordination.Recipes;
@@ -52,9 +53,9 @@ public sealed record UriSpec(IReadOnlyList<UriPart> Parts)
                 "name" => instance.Name,
                 "id" => instance.Id,
                 "address" => HostOf(instance.Address),
-                "port" => instance.Port?.ToString(),
-                "ssl-port" => instance.SslPort?.ToString(),
-                "registration-time-utc" => instance.RegisteredAt.ToUnixTimeMilliseconds().ToString(),
+                "port" => instance.Port?.ToString(CultureInfo.InvariantCulture),
+                "ssl-port" => instance.SslPort?.ToString(CultureInfo.InvariantCulture),
+                "registration-time-utc" => instance.RegisteredAt.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture),
                 "service-type" => ServiceInstanceJson.NameOf(instance.ServiceType).ToLowerInvariant(),
                 "[" => "{",
                 "]" => "}",

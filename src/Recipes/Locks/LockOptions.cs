@@ -78,7 +78,8 @@ public sealed class LockOptions
     internal ContenderIdentity ToIdentity(RecipeContext context) => new(Identity ?? context.LockIdentity);
 
     internal static string? HoldTimeViolation(TimeSpan? time) => time <= TimeSpan.Zero || time > LongestHoldTime
-        ? Invariant($"{nameof(MaximumHoldTime)} must be positive and at most {LongestHoldTime.Days} days, for example \"00:05:00\", or null for no limit.")
+        ? Invariant($"{nameof(MaximumHoldTime)} must be positive and at most {LongestHoldTime.Days} days, ")
+            + "for example \"00:05:00\", or null for no limit."
         : null;
 
     internal static TimeSpan? CheckHoldTime(TimeSpan? maximumHoldTime) => HoldTimeViolation(maximumHoldTime) is { } violation

@@ -74,7 +74,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         long id = Read(() => MyIdFile.Find(PhysicalDisk.Instance, options.DataDirectory, wanted, options.ExtendedTypes));
         if (findOwn(id) is not { } own)
             throw _rules.Invalid(
-                Invariant($"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' gives this server the id {id}, but ")
+                $"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' "
+                + Invariant($"gives this server the id {id}, but ")
                 + Invariant($"the member list has no server.{id}. Correct the id or the list"));
 
         if (TakeClientAddress(own, isMember: true) is { } conflict)

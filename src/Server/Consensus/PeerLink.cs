@@ -67,5 +67,5 @@ internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = f
 
     internal bool IsClosed => Close != LinkCloseReason.None;
 
-    public override string ToString() => IsIncoming ? $"link {Id} from {Sid}" : $"link {Id} to {Sid}";
+    public override string ToString() => IsIncoming ? Invariant($"link {Id} from {Sid}") : Invariant($"link {Id} to {Sid}");
 }

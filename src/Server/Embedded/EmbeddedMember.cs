@@ -102,7 +102,7 @@ public sealed class EmbeddedMember
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"server.{Id} {State}";
+    public override string ToString() => Invariant($"server.{Id} {State}");
 
     internal Task StartAsync(QuorumConfiguration members, CancellationToken cancellationToken) => DoAsync(async () =>
     {

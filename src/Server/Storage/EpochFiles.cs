@@ -127,8 +127,8 @@ internal sealed class EpochFiles
 
     private static DataDirectoryException Promised(string directory, int accepted, int current) => new(
         Invariant($"'{Path.Combine(directory, AcceptedName)}' says {accepted}, which is less than the {current} in '{CurrentName}', so this member ")
-        + Invariant($"could accept an outdated leader. If only '{AcceptedName}' is lost, write {current} into it. Otherwise, while the other members ")
-        + "are serving, replace this member's data as described in docs/server/ensembles.md.");
+        + Invariant($"could accept an outdated leader. If only '{AcceptedName}' is lost, write {current} into it. Otherwise, while the other ")
+        + "members are serving, replace this member's data as described in docs/server/ensembles.md.");
 
     private void Write(string name, int epoch) => SmallFile.Replace(
         _disk,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 
 namespace Coordination.Cli;
 
@@ -84,7 +85,7 @@ internal sealed class ConnectionOptions
         TlsServerName = value("--tls-server-name"),
         ConnectTimeout = value("--connect-timeout"),
         MaxRequestSize = value("--max-request-size") is not { } size ? null
-            : int.TryParse(size, out int bytes) ? bytes
+            : int.TryParse(size, CultureInfo.InvariantCulture, out int bytes) ? bytes
             : throw CliException.Usage($"The maximum request size must be a number of bytes, but is '{size}'."),
     }.WithFiles(terminal.ResolveFile);
 

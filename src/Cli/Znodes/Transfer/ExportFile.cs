@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Coordination.Protocol;
@@ -44,7 +45,7 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
             throw CliException.Usage(
                 $"{name} is not an export: it has no \"znodes\" array. For application settings, use 'coordination config import'.");
         if (top.TryGetProperty("version", out JsonElement version)
-            && !(double.TryParse(version.ToString(), out double number) && number == Version))
+            && !(double.TryParse(version.ToString(), CultureInfo.InvariantCulture, out double number) && number == Version))
             throw CliException.Usage($"{name} has a format version that this tool cannot read. Update the tool.");
         if (!ZnodePath.TryParse(top.TryGetProperty("root", out JsonElement given) ? given.ToString() : "/", null, out ZnodePath root))
             throw CliException.Usage($"{name}: \"root\" is not a valid znode path.");

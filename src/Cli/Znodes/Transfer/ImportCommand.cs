@@ -60,7 +60,8 @@ internal sealed class ImportCommand : CliCommand
         (int updated, int skipped) = overwrite ? (different.Length, 0) : (0, different.Length);
         call.Output.Result(
             new { export.Root, Created = plan.Missing.Count, Updated = updated, Skipped = skipped, plan.Unchanged, DryRun = dryRun },
-            Invariant($"{(dryRun ? "Would import" : "Imported")} {export.Root}: {plan.Missing.Count:N0} created, {updated:N0} updated, {skipped:N0} skipped, ")
+            Invariant($"{(dryRun ? "Would import" : "Imported")} {export.Root}: {plan.Missing.Count:N0} created, ")
+            + Invariant($"{updated:N0} updated, {skipped:N0} skipped, ")
                 + Invariant($"{plan.Unchanged:N0} unchanged."));
         return ExitCodes.Success;
     }

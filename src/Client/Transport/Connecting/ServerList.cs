@@ -3,7 +3,7 @@ namespace Coordination.Client;
 internal readonly record struct ServerAddress(string Host, int Port)
 {
     /// <inheritdoc/>
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+    public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? Invariant($"[{Host}]:{Port}") : Invariant($"{Host}:{Port}");
 }
 
 /// <summary>

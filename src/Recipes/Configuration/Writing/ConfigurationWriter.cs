@@ -237,8 +237,8 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         if (crossesGap && !force)
         {
             throw new CoordinationException(
-                ErrorCode.BadVersion, Invariant(
-                    $"{Root} has writes after revision {revision} that are not in the history. To proceed, force the rollback."), Root);
+                ErrorCode.BadVersion,
+                Invariant($"{Root} has writes after revision {revision} that are not in the history. To proceed, force the rollback."), Root);
         }
 
         long[] changes = [.. later.Where(static entry => entry.Kind == ConfigurationRevisionKind.Change).Select(static entry => entry.Number)];

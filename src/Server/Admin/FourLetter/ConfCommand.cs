@@ -7,7 +7,7 @@ internal static class ConfCommand
     {
         CoordinationServerOptions options = context.Options;
         string inheritance = context.State.Access.InheritsAcls ? "coordination.inheritAcls=true\n" : "";
-        return $"""
+        return Invariant($"""
             clientPort={context.Endpoint?.Port ?? -1}
             secureClientPort={context.SecureEndpoint?.Port ?? -1}
             dataDir={context.SnapshotDirectory}
@@ -21,6 +21,6 @@ internal static class ConfCommand
             clientPortListenBacklog={options.ListenBacklog ?? -1}
             serverId={options.Ensemble.Own?.Id ?? 0}
             {inheritance}{EnsembleCommands.ConfigurationLines(context)}
-            """;
+            """);
     }
 }

@@ -119,7 +119,8 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             SetTraceMask => [SetMask(argument)],
             "wchc" => WatchCommands.ByConnection(context),
             "wchp" => WatchCommands.ByPath(context),
-            "wchs" => [Invariant($"{context.WatchingConnections} connections watching {context.Watches.DataPathCount} paths\nTotal watches:{context.Watches.DataCount}\n")],
+            "wchs" => [Invariant($"{context.WatchingConnections} connections watching {context.Watches.DataPathCount} paths\n")
+                + Invariant($"Total watches:{context.Watches.DataCount}\n")],
             YieldLeadership => [EnsembleCommands.YieldLeadership(context)],
             _ => throw new InvalidOperationException($"The four-letter command {name} has no handler."),
         };

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
@@ -106,7 +107,7 @@ internal sealed class JsonReply
                 _writer.WriteBooleanValue(flag);
                 break;
             case int or uint or long:
-                _writer.WriteNumberValue(Convert.ToInt64(value));
+                _writer.WriteNumberValue(Convert.ToInt64(value, CultureInfo.InvariantCulture));
                 break;
             case double fraction:
                 _writer.WriteRawValue(MntrCommand.Format(fraction));

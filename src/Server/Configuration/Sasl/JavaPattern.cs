@@ -75,7 +75,7 @@ internal sealed partial class JavaPattern
             }
 
             if (group < 0)
-                throw new FormatException($@"its replacement can use only $0 to ${groups}. Write \$ for a dollar sign");
+                throw new FormatException(Invariant($@"its replacement can use only $0 to ${groups}. Write \$ for a dollar sign"));
             result.Append(CultureInfo.InvariantCulture, $"${{{group}}}");
         }
 

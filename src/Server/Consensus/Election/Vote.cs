@@ -24,5 +24,5 @@ internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, lon
 
     public bool EqualsIgnoringRound(in Vote other) => Leader == other.Leader && Zxid == other.Zxid && PeerEpoch == other.PeerEpoch;
 
-    public override string ToString() => $"{(Leader == NoCandidate ? "none" : Leader)} ({Zxid}, epoch {PeerEpoch}) in round {Round}";
+    public override string ToString() => Invariant($"{(Leader == NoCandidate ? "none" : Leader)} ({Zxid}, epoch {PeerEpoch}) in round {Round}");
 }

@@ -71,8 +71,8 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
             if (length + count > freeBytes)
             {
                 throw new BackupException(
-                    BackupFailure.Unavailable, Invariant(
-                        $"The snapshot is larger than the {freeBytes} bytes of free disk space. Nothing was restored."));
+                    BackupFailure.Unavailable,
+                    Invariant($"The snapshot is larger than the {freeBytes} bytes of free disk space. Nothing was restored."));
             }
 
             file.Write(buffer.AsSpan(0, count), length);
