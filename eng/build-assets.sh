@@ -14,7 +14,8 @@ assets=artifacts/assets
 mkdir -p "$assets"
 work=$(mktemp -d)
 server=
-trap '[ -z "$server" ] || { kill "$server" && wait "$server"; } || true; rm -rf "$work"' EXIT
+# On Windows, the killed server's files can stay locked for a moment.
+trap '[ -z "$server" ] || { kill "$server" && wait "$server"; } || true; rm -rf "$work" || true' EXIT
 
 packages() {
     dotnet pack -p:ToolCode=Native --output "$assets"
@@ -42,7 +43,9 @@ programs() {
     MSYS_NO_PATHCONV=1 "$folder/coordination$suffix" create /greeting hello --server "$address" --connect-timeout 1m
 
     # Root's tar restores the owner, who must not be the user that built the archive.
-    (cd "$folder" && tar --owner=0 --group=0 --numeric-owner -czf - -- *) >"$assets/coordination-$version-$runtime.tar.gz"
+    local owner=(--owner=0 --group=0)
+    [[ $(tar --version) != bsdtar* ]] || owner=(--uid 0 --gid 0)
+    (cd "$folder" && tar "${owner[@]}" --numeric-owner -czf - -- *) >"$assets/coordination-$version-$runtime.tar.gz"
 }
 
 image() {
