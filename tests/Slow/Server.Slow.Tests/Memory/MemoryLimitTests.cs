@@ -199,6 +199,10 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         await servers.ServeAsync();
         using RawClient holder = await servers.ConnectAsync(0);
         await FillAsync(holder, Megabyte);
+
+        // The tree, the watches and the connections must fit into the heap together.
+        for (int i = 0; i < 20; i++)
+            await LeakAsync(Keep(await servers.ConnectAsync(0)), restores: false);
         AuthPacket credentials = new(0, "digest", Encoding.UTF8.GetBytes($"{new string('u', nameLength)}:password"));
         await Assert.ThrowsAnyAsync<IOException>(async () =>
         {
