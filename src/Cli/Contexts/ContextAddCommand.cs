@@ -58,6 +58,8 @@ internal sealed class ContextAddCommand : CliCommand
             new { Name = name, File = file, Current = isCurrent },
             $"Saved the context '{name}'. "
                 + (isCurrent ? "Commands now use it." : $"Pass --context {name}, or run 'coordination context use {name}'."));
+        if (isCurrent)
+            ContextUseCommand.WarnIfOverridden(call);
         return ExitCodes.Success;
     }
 

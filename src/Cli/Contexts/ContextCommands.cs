@@ -88,9 +88,14 @@ internal sealed class ContextUseCommand : CliCommand
 
         store.Current = name;
         call.Output.Result(new { Current = name }, name is null ? "Commands now use no context." : $"Commands now use the context '{name}'.");
+        WarnIfOverridden(call);
+        return ExitCodes.Success;
+    }
+
+    public static void WarnIfOverridden(Invocation call)
+    {
         if (Array.Find(["COORDINATION_CONTEXT", "COORDINATION_SERVER"], v => call.Terminal.Variable(v) is not null) is { } variable)
             call.Output.Warning($"{variable} is set, and takes precedence over the current context.");
-        return ExitCodes.Success;
     }
 }
 

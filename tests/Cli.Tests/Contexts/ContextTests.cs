@@ -8,6 +8,15 @@ namespace Coordination.Cli.Tests.Contexts;
 public sealed class ContextTests
 {
     [Fact]
+    public async Task Adding_a_current_context_names_a_variable_that_overrides_it()
+    {
+        await using var tool = new TestTool();
+        tool.Variables["COORDINATION_SERVER"] = "127.0.0.1:1";
+
+        (await tool.RunAsync("context", "add", "prod", "--server", "127.0.0.1:2", "--use")).Expect(ExitCodes.Success, "COORDINATION_SERVER is set");
+    }
+
+    [Fact]
     public async Task A_saved_password_is_used_stored_privately_and_never_shown()
     {
         await using TestTool tool = await TestTool.StartAsync();

@@ -67,7 +67,7 @@ public sealed partial class ExampleTests
         for (int i = 0; i < examples.Length; i++)
         {
             var root = (CompilationUnitSyntax)CSharpSyntaxTree.ParseText(Elision.Replace(examples[i], "")).GetRoot();
-            program.Append($"static async Task<object?> Example{i + 1}()\n{{\n");
+            program.Append($"static async Task<object?> Example{i + 1}(string[] args)\n{{\n");
             foreach (MemberDeclarationSyntax member in root.Members)
                 (member is GlobalStatementSyntax ? program : types).Append(member.ToFullString());
             program.Append("return null;\n}\n");

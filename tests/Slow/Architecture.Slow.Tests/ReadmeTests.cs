@@ -26,7 +26,8 @@ public sealed partial class ReadmeTests
         string[] programs = Programs("README.md");
 
         Assert.Equal(6, programs.Length);
-        Assert.All(programs, static program => Rule.HasNoViolations(Errors(usings + program)));
+        Rule.HasNoViolations(Errors(programs[0]));
+        Assert.All(programs[1..], static program => Rule.HasNoViolations(Errors(usings + program)));
     }
 
     [Fact]
