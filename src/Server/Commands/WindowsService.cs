@@ -29,6 +29,11 @@ internal static class WindowsService
         await host.StartAsync(CancellationToken.None);
         CancellationToken stop = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         int code = await ServeAsync(request, host.Services.GetRequiredService<ILoggerFactory>(), stop);
+
+        // Windows restarts only a service that exits without reporting a stop. The other failures need an operator.
+        if (code is ExitCode.Unexpected or ExitCode.AddressRefused && !stop.IsCancellationRequested)
+            Environment.Exit(code);
+
         ((WindowsServiceLifetime)host.Services.GetRequiredService<IHostLifetime>()).ExitCode = code;
         await host.StopAsync(CancellationToken.None);
         return code;
