@@ -43,6 +43,8 @@ install_runtime() {
 install_host() {
   NAME=Coordination.$1.Tests.dll perl -0777 -pe 's/c3ab8ff13720e8ad9047dd39466b3c8974e592c2fa383d4a3960714caef0c4f2/pack("a64", $ENV{NAME})/e' \
     <"$(pack Microsoft.NETCore.App.Host)/native/apphost.exe" >"$(output "$1").exe"
+  # Wine can hang when an exception passes through the code that reflection generates for a repeated call.
+  echo '{"runtimeOptions":{"configProperties":{"Switch.System.Reflection.ForceInterpretedInvoke":true}}}' >"$(output "$1").runtimeconfig.dev.json"
 }
 
 run() {
@@ -52,6 +54,7 @@ run() {
     DOTNET_ROOT_X64=$(windows_path "$work/dotnet") timeout --foreground --signal=KILL "${WINE_SECONDS:-60}" \
       "$wine" "$(windows_path "$(output "$project").exe")" --filter-class "Coordination.$name" --no-progress --no-ansi --output Detailed \
       </dev/null >"$file.log" 2>&1 || code=$?
+    rm "$(output "$project")".{exe,runtimeconfig.dev.json}
     case $code in
       0) result=passed ;;
       2) if grep -aq '^Test run summary' "$file.log"; then result=failed; else result=crashed; fi ;;
