@@ -22,9 +22,15 @@ internal sealed class JaasConfiguration
     }
 
     /// <summary>Converts a <c>file:</c> URL, which Java accepts for a JAAS file or a keytab, to a path.</summary>
-    public static string PathOf(string name) => name.StartsWith("file:", StringComparison.OrdinalIgnoreCase)
-        ? Uri.UnescapeDataString(name[(name.AsSpan("file:".Length).StartsWith("///") ? "file://" : "file:").Length..])
-        : name;
+    public static string PathOf(string name)
+    {
+        if (!name.StartsWith("file:", StringComparison.OrdinalIgnoreCase))
+            return name;
+
+        string path = Uri.UnescapeDataString(name[(name.AsSpan("file:".Length).StartsWith("///") ? "file://" : "file:").Length..]);
+        bool hasDrive = OperatingSystem.IsWindows() && path is ['/', _, ':', ..];
+        return hasDrive ? path[1..] : path;
+    }
 
     public static JaasConfiguration Parse(string text, string file, IReadOnlyDictionary<string, string>? properties = null)
     {
