@@ -12,6 +12,9 @@ namespace Coordination.Client;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The thread disposes them when it ends.")]
 internal sealed class SessionLoop
 {
+    // Calls complete and time out only when an iteration finishes. If none does, the client closes, so that its callers do not hang.
+    private const int MaxConsecutiveFailures = 50;
+
     /// <summary>
     /// How long to wait for a released lock to dispose its <c>SessionHold</c>. The lock's znode is already deleted, so this is quick.
     /// </summary>
@@ -141,18 +144,19 @@ internal sealed class SessionLoop
             _wake.Wake();
     }
 
-    /// <summary>Reconnects after an unexpected exception. Only a failure of that recovery closes the client.</summary>
+    /// <summary>Reconnects after an unexpected exception. Throws if that fails, or if no iteration can finish any more.</summary>
     private void RunAndRecover(int generation)
     {
         TimeSpan nextLogAt = TimeSpan.MinValue;
+        int failures = 0;
         while (true)
         {
             try
             {
-                RunIterations(generation);
+                RunIterations(generation, ref failures);
                 return;
             }
-            catch (Exception e)
+            catch (Exception e) when (++failures < MaxConsecutiveFailures)
             {
                 SynchronizationContext.SetSynchronizationContext(null);
                 if (_clock.Now >= nextLogAt)
@@ -174,10 +178,11 @@ internal sealed class SessionLoop
         }
     }
 
-    private void RunIterations(int generation)
+    private void RunIterations(int generation, ref int failures)
     {
         while (Iterate(generation, out Socket? socket, out bool wantsWrite, out TimeSpan timeout))
         {
+            failures = 0;
             if (!_completions.IsEmpty)
             {
                 // Do not run continuations inline if work was queued during the iteration, because they would delay it. Requests made

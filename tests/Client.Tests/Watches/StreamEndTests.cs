@@ -34,14 +34,21 @@ public sealed class StreamEndTests
     }
 
     [Fact]
-    public async Task A_stream_ends_when_the_clients_IO_thread_fails()
+    public async Task A_stream_ends_when_the_clients_IO_thread_fails_in_every_iteration()
     {
         await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         using var views = new Recorder<ZnodeView>(client.Observe("/x"));
+        SessionLoop loop = (await client.OperationsAsync(Cancellation)).Loop;
 
-        (await client.OperationsAsync(Cancellation)).Loop.Post(static () => throw new InvalidOperationException("This thread has failed."));
+        loop.Post(Fail);
 
         await views.Completion.WaitAsync(Hang.Limit, Cancellation);
+
+        void Fail()
+        {
+            loop.Post(Fail);
+            throw new InvalidOperationException("This thread has failed.");
+        }
     }
 
     [Fact]
