@@ -184,7 +184,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
         }
     }
 
-    private static byte[] Bytes(int value) => Encoding.UTF8.GetBytes($"{value}");
+    private static byte[] Bytes(int value) => Encoding.UTF8.GetBytes(FormattableString.Invariant($"{value}"));
 
     private async Task KeepWritingAsync(CancellationToken stop)
     {

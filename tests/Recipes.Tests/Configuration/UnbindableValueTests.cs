@@ -1,3 +1,4 @@
+using System.Globalization;
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -66,7 +67,8 @@ public sealed class UnbindableValueTests : HostFixture
         await WriteAsync("/config/Shop/Limits/acme", "1,000");
 
         using IHost host = BuildHost(static builder => builder.AddLiveOptions<Shop>(
-            "Shop", static (section, shop) => shop.Limits["acme"] = int.Parse(section["Limits:acme"]!, System.Globalization.NumberStyles.Number)));
+            "Shop",
+            static (section, shop) => shop.Limits["acme"] = int.Parse(section["Limits:acme"]!, NumberStyles.Number, CultureInfo.InvariantCulture)));
 
         Assert.Equal(1000, Current<Shop>(host).Limits["acme"]);
     }

@@ -132,7 +132,8 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     {
         await _registrar.CreateAsync(
             "/services/orders/one",
-            Encoding.UTF8.GetBytes($$"""{"name":"orders","id":"one","address":"{{address}}","port":{{port}},"registrationTimeUTC":1,"serviceType":"DYNAMIC"}"""),
+            Encoding.UTF8.GetBytes(FormattableString.Invariant(
+                $$"""{"name":"orders","id":"one","address":"{{address}}","port":{{port}},"registrationTimeUTC":1,"serviceType":"DYNAMIC"}""")),
             new() { CreateParents = true },
             Cancellation);
         await RegisterAsync("orders", "two", port: 1002);

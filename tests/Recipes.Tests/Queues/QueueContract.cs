@@ -105,7 +105,7 @@ public abstract class QueueContract(RecipeFixture fixture) : RecipeContract(fixt
     {
         IDistributedQueue ranked = _one.CreateQueue(Path, new() { Kind = QueueKind.Priority });
         foreach (int priority in new[] { 7, -3, 0 })
-            await ranked.PutAsync(Encoding.UTF8.GetBytes($"{priority}"), new(Priority: priority));
+            await ranked.PutAsync(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{priority}")), new(Priority: priority));
         await using IAsyncEnumerator<IQueueItem> byRank = ranked.TakeAsync().GetAsyncEnumerator();
         foreach (string expected in new[] { "-3", "0", "7" })
             Assert.Equal(expected, Encoding.UTF8.GetString((await byRank.NextItemAsync()).Data.Span));

@@ -67,10 +67,11 @@ internal static class RecordedState
     public static SessionTicket ParseSession(string[] lines) =>
         new(long.Parse(lines[0], NumberStyles.HexNumber), Convert.FromHexString(lines[1]), SessionTimeout);
 
-    private static string Format(ZnodeStat stat) =>
+    private static string Format(ZnodeStat stat) => string.Create(
+        CultureInfo.InvariantCulture,
         $"czxid={stat.Czxid:x} mzxid={stat.Mzxid:x} pzxid={stat.Pzxid:x} ctime={stat.Ctime} mtime={stat.Mtime} version={stat.Version} "
         + $"cversion={stat.Cversion} aversion={stat.Aversion} owner={stat.EphemeralOwner:x} length={stat.DataLength} "
-        + $"children={stat.NumChildren}";
+        + $"children={stat.NumChildren}");
 
     private static string Escape(ReadOnlySpan<byte> data)
     {

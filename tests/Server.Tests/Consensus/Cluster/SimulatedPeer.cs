@@ -209,7 +209,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
     {
         ZabOutbox outbox = _outbox;
         foreach (PeerTrace trace in cluster.IsTraced ? outbox.Trace : [])
-            Trace.Add($"{cluster.Now} {trace.Kind} {trace.Sid} {trace.Detail}");
+            Trace.Add(FormattableString.Invariant($"{cluster.Now} {trace.Kind} {trace.Sid} {trace.Detail}"));
         Disk.Submit(outbox, Snapshot);
         if (outbox.Disk.Exists(static command => command.Kind == DiskCommandKind.InstallSnapshot))
             Snapshot = null;
