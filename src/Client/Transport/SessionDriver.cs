@@ -446,7 +446,7 @@ internal sealed class SessionDriver(
                 + $"its data may be older than this client's last seen zxid (0x{session.Seen.LastZxid:x})";
         requests.FailInFlight(reason);
         if (Sasl is not null)
-            AbandonAuthentication(connection.Stage, now);
+            FailedSaslAttempt.UpdateSession(session, connection.Stage, _isNewSession, now);
         if (wasDropped)
             session.Seen.HandshakeDropped(now);
         connector.Failed(connection, reason, now);
@@ -597,23 +597,5 @@ internal sealed class SessionDriver(
         {
             Establish(connection, now);
         }
-    }
-
-    /// <summary>
-    /// Updates the session after a failed SASL attempt. To close a lost session, the client must resume it and, on some servers,
-    /// authenticate first. Each resume extends the session, so if SASL keeps failing, the session would never expire and its locks would
-    /// never be released. The client therefore stops resuming it.
-    /// </summary>
-    private void AbandonAuthentication(ConnectionStage stage, TimeSpan now)
-    {
-        bool wasClosing = session.ClosesOldSession && now >= session.MayCloseOldAt;
-        if (stage == ConnectionStage.Handshaking && wasClosing)
-            session.SetAside();
-        else if (stage == ConnectionStage.Authenticating && wasClosing)
-            session.WaitForExpiry(now);
-        else if (stage == ConnectionStage.Authenticating && _isNewSession)
-            session.Ended();
-        else
-            session.Disconnected();
     }
 }
