@@ -105,7 +105,8 @@ internal sealed class HealthChecks(
         service.Instances.Count(static instance => instance.IsAvailable) is var available && available < service.Instances.Count
             ? new(service.Name,
                 Invariant($"{available} of {Count(service.Instances.Count, "instance")} available."),
-                IsSevere: available == 0) { Path = service.Path.Value }
+                IsSevere: available == 0)
+            { Path = service.Path.Value }
             : null;
 
     public static bool IsOverrunning(ScheduledJobStatus job) =>
