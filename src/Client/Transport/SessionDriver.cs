@@ -24,14 +24,6 @@ internal sealed class SessionDriver(
     // let the I/O thread send them in batches.
     private const int MaxInFlightForCallers = 4;
 
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
-
-    // The I/O thread's longest sleep while a caller depends on the session, for example to hold a lock. Sleep timers stop while the machine
-    // is suspended but the session deadline does not, so a long sleep could notice a lost session late. The limit also applies while a
-    // caller only waits for a lock (a reservation), because that caller can become the holder without a response that would wake the I/O
-    // thread. Any other new holder gets a response first, and the limit applies from then on.
-    private static readonly TimeSpan MaxWaitWhileHeld = TimeSpan.FromSeconds(1);
-
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
 
     private const string LostWhileConnecting = "the session was presumed lost while connecting";
@@ -119,7 +111,7 @@ internal sealed class SessionDriver(
     public TimeSpan NextDue()
     {
         TimeSpan now = _clock.Now;
-        TimeSpan next = connector.NextDue(now, now + (session.Demand == SessionDemand.None ? MaxWait : MaxWaitWhileHeld));
+        TimeSpan next = connector.NextDue(now, now + SleepLimit.Of(session.Demand));
         if (IsEstablished)
             next = Durations.Min(next, session.NextWhileConnected());
         else
@@ -295,8 +287,7 @@ internal sealed class SessionDriver(
         switch (requests.HandleReply(connection, header, ref reader, now))
         {
             case ReplyOutcome.Unexpected:
-                Disconnect(header.Xid == WellKnownXid.Ping
-                    ? "the server sent an unexpected ping response"
+                Disconnect(header.Xid == WellKnownXid.Ping ? "the server sent an unexpected ping response"
                     : Invariant($"the server responded to request {header.Xid} out of order"));
                 break;
             case ReplyOutcome.SessionExpired:
