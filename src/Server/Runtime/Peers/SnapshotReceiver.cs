@@ -88,12 +88,25 @@ internal sealed class SnapshotReceiver : IDisposable
 
     public void Dispose() => _feed.Dispose();
 
+    /// <summary>
+    /// Frees the tree that an earlier snapshot replaced, if the heap is more than half full. Near its limit, the collector can fail a large
+    /// allocation before it has released such garbage. This member serves no clients now, so the pause delays no request.
+    /// </summary>
+    private static void MakeRoom()
+    {
+        GCMemoryInfo heap = GC.GetGCMemoryInfo();
+        long used = Math.Max(heap.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
+        if (used > heap.TotalAvailableMemoryBytes / 2)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+    }
+
     [SuppressMessage("Design", "CA1031:Do not catch general exception types", Justification = "Any failure is passed to the event loop.")]
     private void Run()
     {
         Exception? reason = null;
         try
         {
+            MakeRoom();
             RecoveredState state = RecoveredState.Load(_feed, _zxid);
             Identity = EnsembleIdentity.Read(state.Tree, _zxid);
             Volatile.Write(ref _state, state);
