@@ -36,10 +36,10 @@ internal sealed record VoterContact
     {
         { Connection: not null } => HasEverVoted ? "Its election port accepts connections, but it does not respond. Check its log." : null,
         { DialFailure: { } failure, Greeting: { } greeting } when time.GetElapsedTime(greeting.At) < GreetingLifetime =>
-            Invariant($"It is running at {greeting.From}, but connections to its election port fail: {failure.TrimEnd('.')}. If they are refused or ")
+            Invariant($"It is running at {greeting.From}, but connections to its election port fail at {failure.TrimEnd('.')}. If they are refused or ")
             + "time out, check firewalls, and whether its own machine resolves its name to another address, such as 127.0.1.1.",
         { DialFailure: { } failure } =>
-            $"Connections to its election port fail: {failure.TrimEnd('.')}. If it is running, check its log, its address and firewalls.",
+            $"Connections to its election port fail at {failure.TrimEnd('.')}. If it is running, check its log, its address and firewalls.",
         { WasDialed: true } =>
             "A server listens on its election port, but does not keep or return connections. Check its log and its myid file, whether it "
             + Invariant($"can connect to server {myId}, and whether another server has the id {myId}."),

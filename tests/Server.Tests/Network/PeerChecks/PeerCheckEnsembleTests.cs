@@ -35,7 +35,7 @@ public sealed class PeerCheckEnsembleTests
 
         await ensemble.Hosts[1].KillAsync();
 
-        await ensemble.WaitAsync(2, $"peer.1\tfailed\tConnections to its election port fail: 127.0.0.1:{ensemble.ElectionPort(1)}");
+        await ensemble.WaitAsync(2, $"peer.1\tfailed\tConnections to its election port fail at 127.0.0.1:{ensemble.ElectionPort(1)}");
         ServerStatus status = await ensemble.Hosts[2].Status.GetAsync();
         Assert.Contains("peer_check_failed{key=\"1\"} 1\n", PrometheusEndpoint.Format(status.Metrics), StringComparison.Ordinal);
         await ensemble.StartAsync(1);
