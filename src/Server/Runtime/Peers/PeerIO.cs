@@ -240,6 +240,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
             {
                 parts.State.AllowSnapshots();
                 parts.State.Replace(state);
+                SnapshotReceiver.MakeRoom();
                 parts.Peer.SnapshotInstalled(command.Zxid);
             });
         };

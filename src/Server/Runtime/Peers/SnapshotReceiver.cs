@@ -89,10 +89,10 @@ internal sealed class SnapshotReceiver : IDisposable
     public void Dispose() => _feed.Dispose();
 
     /// <summary>
-    /// Frees the tree that an earlier snapshot replaced, if the heap is more than half full. Near its limit, the collector can fail a large
-    /// allocation before it has released such garbage. This member serves no clients now, so the pause delays no request.
+    /// Frees the tree that a snapshot has replaced, if the heap is more than half full. Near its limit, the collector can fail a large
+    /// allocation before it has released such garbage. Call it only during synchronization, when the pause delays no request.
     /// </summary>
-    private static void MakeRoom()
+    public static void MakeRoom()
     {
         GCMemoryInfo heap = GC.GetGCMemoryInfo();
         long used = Math.Max(heap.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
