@@ -26,6 +26,9 @@ internal sealed class SessionDriver(
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long the server gets to disconnect after it has closed the session. Apache logs a warning if the client is first.</summary>
+    private static readonly TimeSpan LingerTime = TimeSpan.FromMilliseconds(250);
+
     private const string LostWhileConnecting = "the session was presumed lost while connecting";
 
     private readonly HistoryMonitor _history = new(session, publisher, requests, log);
@@ -298,7 +301,7 @@ internal sealed class SessionDriver(
                 RejectCredentials();
                 break;
             case ReplyOutcome.SessionClosed when _isClosing:
-                _closeBy = TimeSpan.Zero;
+                _closeBy = Durations.Min(_closeBy, time.PauseClock.Now + LingerTime);
                 break;
             case ReplyOutcome.SessionClosed:
                 SessionEnded("the client closed it", now);
@@ -463,8 +466,13 @@ internal sealed class SessionDriver(
             connector.Redial(connection, now);
     }
 
-    private void ClosedByServer(ServerConnection connection) =>
-        Disconnect(IsEstablished ? requests.ExplainClose(connection, _clock.Now) : connection.Failure);
+    private void ClosedByServer(ServerConnection connection)
+    {
+        if (_isClosing && connection.Stage == ConnectionStage.ClosingSession && requests.InFlight == 0)
+            _closeBy = TimeSpan.Zero;
+        else
+            Disconnect(IsEstablished ? requests.ExplainClose(connection, _clock.Now) : connection.Failure);
+    }
 
     /// <summary>Handles a lost connection: resolves the requests in flight, notifies listeners and starts reconnecting.</summary>
     private void Disconnect(string reason)

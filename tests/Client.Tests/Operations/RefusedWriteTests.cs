@@ -161,5 +161,6 @@ public sealed class RefusedWriteTests
             await peer.ReplyAsync(header.Xid, header.Type == OpCode.CloseSession ? ErrorCode.Ok : ErrorCode.NotReadOnly);
         }
         while (header.Type != OpCode.CloseSession);
+        peer.Dispose();
     }
 }

@@ -95,6 +95,28 @@ public sealed class ScriptedServerTests
         Assert.True(session.Lost.IsCancellationRequested);
     }
 
+    [Fact]
+    public async Task A_closing_client_ends_although_the_server_keeps_the_connection_open()
+    {
+        await using var server = new ScriptedServer();
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Task<SessionInfo> connecting = client.ConnectAsync(Cancellation).AsTask();
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
+        await connecting;
+
+        Task closing = client.DisposeAsync().AsTask();
+        RequestHeader header;
+        do
+        {
+            header = (await peer.ReadRequestAsync()).Header;
+            await peer.ReplyAsync(header.Xid, ErrorCode.Ok);
+        }
+        while (header.Type != OpCode.CloseSession);
+
+        await closing.WaitAsync(Hang.Limit, Cancellation);
+        Assert.Equal(SessionState.Closed, client.State);
+    }
+
     /// <summary>A server without a quorum accepts only new sessions, and only read-only ones.</summary>
     [Fact]
     public async Task With_AllowReadOnly_the_client_connects_to_a_read_only_server_even_if_it_cannot_close_its_lost_session()
