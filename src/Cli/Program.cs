@@ -1,4 +1,4 @@
-using Coordination.Server.Commands;
+using Coordination.Server.Network;
 
 namespace Coordination.Cli;
 

@@ -11,7 +11,6 @@ internal static class Program
 {
     private static Task<int> Main(string[] args)
     {
-        HomeDirectory.SetIfUnknown();
         return ServerCommandLine.RunAsync(args);
     }
 }

@@ -38,6 +38,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
         _log = log;
         _time = time;
         _calendar = calendar ?? TimeProvider.System;
+        HomeDirectory.SetIfUnknown();
 
         // Take the fingerprint before loading, so that a change between the two steps causes a reload.
         if (options.ReloadCertificates)

@@ -1,4 +1,4 @@
-namespace Coordination.Server.Commands;
+namespace Coordination.Server.Network;
 
 internal static class HomeDirectory
 {
