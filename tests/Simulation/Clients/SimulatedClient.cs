@@ -779,7 +779,7 @@ internal sealed class SimulatedClient
     private static ReconfigRequest ToRequest(MemberChange change)
     {
         string joining = string.Join(',', change.Joining.Select(
-            static member => $"server.{member.Sid}={SimulatedCluster.MemberOf(member.Sid, member.Role)}"));
+            member => $"server.{member.Sid}={SimulatedCluster.MemberOf(member.Sid, member.Role, change.Moves)}").Concat(change.Hierarchy));
         return change.ReplacesAll
             ? new ReconfigRequest(null, null, joining, change.Expected)
             : new ReconfigRequest(joining, string.Join(',', change.Leaving), null, change.Expected);

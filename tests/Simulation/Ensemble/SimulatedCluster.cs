@@ -76,8 +76,9 @@ internal sealed class SimulatedCluster
     /// <summary>A hash of all events so far, for checking that a run is deterministic.</summary>
     public ulong Hash => _hash;
 
-    public static QuorumMember MemberOf(long sid, QuorumRole role) => new(
-        sid, role, [new QuorumAddress("127.0.0.1", (int)(2000 + sid), (int)(3000 + sid))], new HostPort("127.0.0.1", (int)(4000 + sid)));
+    public static QuorumMember MemberOf(long sid, QuorumRole role, bool hasMoved = false) => new(
+        sid, role, [new QuorumAddress(hasMoved ? "127.0.0.2" : "127.0.0.1", (int)(2000 + sid), (int)(3000 + sid))],
+        new HostPort("127.0.0.1", (int)(4000 + sid)));
 
     public SimulatedServer Server(long sid) => Servers[sid - 1];
 

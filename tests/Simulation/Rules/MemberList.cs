@@ -61,6 +61,12 @@ internal sealed class MemberList
 /// <param name="Expected">The expected configuration version; -1 for any.</param>
 internal sealed record MemberChange((long Sid, QuorumRole Role)[] Joining, long[] Leaving, bool ReplacesAll, long Expected)
 {
+    /// <summary>Whether the joining servers get another address than they had at first.</summary>
+    public bool Moves { get; init; }
+
+    /// <summary>The <c>group</c> and <c>weight</c> lines of a whole member list.</summary>
+    public string[] Hierarchy { get; init; } = [];
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"{(ReplacesAll ? "all: " : "")}{string.Join(' ', Joining.Select(static joining => $"+{joining.Sid} {joining.Role}"))}"

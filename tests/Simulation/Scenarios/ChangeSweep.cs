@@ -56,7 +56,17 @@ internal sealed record ChangeSweep(string Name, int Voters, int Observers, (long
         new("replace all voters", 3, 0, [(4, Voter), (5, Voter), (6, Voter)], [1, 2, 3]),
         new("swap the roles of a follower and an observer", 3, 1, [(3, Observer), (4, Voter)], []),
         new("swap the roles of the leader and an observer", 3, 1, [(1, Observer), (4, Voter)], []),
+        new("move a follower", 3, 0, [(3, Voter)], []) { Moves = true },
+        new("move the leader", 3, 0, [(1, Voter)], []) { Moves = true },
+        Weighted("give a follower most of the weight", 3, "group.1=1:2:3", "weight.3=3"),
+        Weighted("give a follower no weight", 4, "group.1=1:2:3:4", "weight.4=0"),
+        Weighted("give the leader no weight", 3, "group.1=1:2:3", "weight.1=0"),
+        Weighted("divide the voters into groups", 5, "group.1=1", "group.2=2", "group.3=3:4:5"),
     ];
+
+    private bool Moves { get; init; }
+
+    private string[] Hierarchy { get; init; } = [];
 
     private int Servers => Voters + Observers + Joining.Count(joining => joining.Sid > Voters + Observers);
 
@@ -93,11 +103,15 @@ internal sealed record ChangeSweep(string Name, int Voters, int Observers, (long
         },
     };
 
+    private static ChangeSweep Weighted(string name, int voters, params string[] hierarchy) =>
+        new(name, voters, 0, [.. Enumerable.Range(1, voters).Select(static sid => ((long)sid, Voter))], []) { Hierarchy = hierarchy };
+
     private static bool HasNewRole(SimulatedServer server, MemberList next) => next.RoleOf(server.Sid) is not { } role
         || (server.IsServing && server.Replica!.Ensemble!.Membership.Committed.Version == next.Since.Value
             && (role == Observer) == (server.Replica.Status.State == PeerState.Observing));
 
-    private static bool Survives(MemberList members) => 2 * members.Voters.Count(static sid => sid != Victim) > members.Voters.Length;
+    private static bool Survives(MemberList members) => members.Quorum.IsHeldBy(
+        members.Voters.Where(static sid => sid != Victim).Aggregate(default(VoterSet), (set, sid) => set.Union(members.Quorum.Only(sid))));
 
     private void Execute(ScenarioContext context, int step, Complication complication)
     {
@@ -136,7 +150,7 @@ internal sealed record ChangeSweep(string Name, int Voters, int Observers, (long
         context.Begin([.. context.Cluster.Servers.Select(static server => server.Sid)]);
         context.MakeLead(Victim);
         Membership membership = context.Server(Victim).Replica!.Ensemble!.Membership;
-        context.AskForMembers(Joining, Leaving);
+        context.Cluster.Clients[0].Wanted = new(Joining, Leaving, ReplacesAll: Hierarchy.Length > 0, -1) { Moves = Moves, Hierarchy = Hierarchy };
         context.Until("the change is proposed", () => membership.Proposed is not null);
         context.AskForNothing();
         return MemberList.Of(membership.Proposed!);
