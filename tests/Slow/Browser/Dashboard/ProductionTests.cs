@@ -23,6 +23,20 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         await EditAsAdministratorAsync(ordersLabel);
     }
 
+    [Fact]
+    public async Task The_ensemble_page_names_a_failed_voter_and_the_remaining_fault_tolerance()
+    {
+        await _production.FollowAsync("Start the ensemble");
+        await using DashboardWindow window = await OpenAsync("--context", "ensemble/context.json");
+        await ShowsAsync(window, "Ensemble", "healthy", "can take 1 more failure");
+
+        _production.Members[1].Kill();
+
+        await ShowsAsync(window, "Ensemble", "failed", "can take no failure", "New connections to voter 1 fail");
+        await window.Page.SetViewportSizeAsync(360, 900);
+        await window.AssertFitsAsync();
+    }
+
     public ValueTask DisposeAsync() => _production.DisposeAsync();
 
     private static Task VisitAsync(DashboardWindow window, string tab) => window.Page.Locator("#top").GetByText(tab).ClickAsync();

@@ -29,7 +29,10 @@ public sealed class MemberAddressTests : IAsyncLifetime
         Assert.Equal(edited.Members, (await StoredListAsync()).Members.SkipLast(1));
         await using CoordinationClient client = _production.Connect();
         EnsembleStatus status = await client.GetEnsembleStatusAsync(cancellationToken: Cancellation);
-        await _production.RestartMemberAsync((int)status.Leader!.Id!.Value);
+        int leader = (int)status.Leader!.Id!.Value;
+        _production.Members[leader].Kill();
+        await _production.SucceedAsync("create", "/without-leader").WaitAsync(TimeSpan.FromSeconds(5), Cancellation);
+        await _production.RestartMemberAsync(leader);
         await _production.SucceedAsync("create", "/after");
     }
 

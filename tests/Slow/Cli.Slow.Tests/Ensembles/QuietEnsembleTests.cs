@@ -17,8 +17,9 @@ public sealed class QuietEnsembleTests
 
     // One test watches all three ensembles, so that they share the time.
     [Fact]
-    public Task A_healthy_TLS_ensemble_and_mixed_ensembles_log_no_warning() =>
-        Task.WhenAll(WatchSecureAsync(), WatchMixedAsync(MemberKind.LatestRelease), WatchMixedAsync(MemberKind.Apache));
+    public Task A_healthy_TLS_ensemble_and_mixed_ensembles_log_no_warning() => Assert.AllAsync(
+        [WatchSecureAsync(), WatchMixedAsync(MemberKind.LatestRelease), WatchMixedAsync(MemberKind.Apache)],
+        static watching => watching.WaitAsync(Cancellation));
 
     private static async Task WatchSecureAsync()
     {

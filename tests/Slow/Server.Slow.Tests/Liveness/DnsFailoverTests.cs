@@ -7,16 +7,23 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 public sealed class DnsFailoverTests : IDisposable
 {
     private readonly FakeDns _dns = new();
+    private readonly QuorumTlsFiles _tls = new();
 
-    public void Dispose() => _dns.Dispose();
+    public void Dispose()
+    {
+        _dns.Dispose();
+        _tls.Dispose();
+    }
 
     [Theory]
-    [InlineData(FakeDns.Refuses)]
-    [InlineData(FakeDns.Hangs)]
-    public async Task Leader_is_replaced_while_DNS_is_down(string fault)
+    [InlineData(FakeDns.Refuses, false)]
+    [InlineData(FakeDns.Refuses, true)]
+    [InlineData(FakeDns.Hangs, false)]
+    [InlineData(FakeDns.Hangs, true)]
+    public async Task Leader_is_replaced_while_DNS_is_down(string fault, bool usesTls)
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProcessEnsemble ensemble = await CreateAsync(network);
+        await using ProcessEnsemble ensemble = await CreateAsync(network, usesTls);
         Answer(network.AddressOf);
         ensemble.StartAll();
         await ensemble.ServesAsync(Cancellation);
@@ -26,12 +33,14 @@ public sealed class DnsFailoverTests : IDisposable
     }
 
     [Theory]
-    [InlineData(FakeDns.Refuses)]
-    [InlineData(FakeDns.Hangs)]
-    public async Task Member_whose_name_has_never_resolved_is_reached_at_the_address_that_it_dialed_from(string fault)
+    [InlineData(FakeDns.Refuses, false)]
+    [InlineData(FakeDns.Refuses, true)]
+    [InlineData(FakeDns.Hangs, false)]
+    [InlineData(FakeDns.Hangs, true)]
+    public async Task Member_whose_name_has_never_resolved_is_reached_at_the_address_that_it_dialed_from(string fault, bool usesTls)
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProcessEnsemble ensemble = await CreateAsync(network);
+        await using ProcessEnsemble ensemble = await CreateAsync(network, usesTls);
 
         // Server 2 either leads at first or wins the next election.
         Answer(id => id == 2 ? fault : network.AddressOf(id));
@@ -39,11 +48,13 @@ public sealed class DnsFailoverTests : IDisposable
         await ensemble.RequireFailoverAsync($"DNS {fault} for one member from the start");
     }
 
-    [Fact]
-    public async Task Changed_address_is_used_although_the_old_one_drops_packets()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Changed_address_is_used_although_the_old_one_drops_packets(bool usesTls)
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProcessEnsemble ensemble = await CreateAsync(network);
+        await using ProcessEnsemble ensemble = await CreateAsync(network, usesTls);
         await ChangeSecondAddressesAsync("add", ensemble.Members);
         Answer(id => network.AddressOf(10 + id));
         ensemble.StartAll();
@@ -63,13 +74,15 @@ public sealed class DnsFailoverTests : IDisposable
             _dns.Set($"zk{id}.test", answer(id));
     }
 
-    private async Task<ProcessEnsemble> CreateAsync(DividedNetwork network)
+    private async Task<ProcessEnsemble> CreateAsync(DividedNetwork network, bool usesTls)
     {
+        Dictionary<string, string> settings = usesTls ? _tls.Write("zk1.test", "zk2.test", "zk3.test") : [];
+        settings["quorumListenOnAllIPs"] = "true";
         var ensemble = ProcessEnsemble.Create(new()
         {
             Network = network,
             Environment = await _dns.BuildAsync(),
-            Configuration = new Dictionary<string, string> { ["quorumListenOnAllIPs"] = "true" },
+            Configuration = settings,
         });
         foreach (MemberProcess member in ensemble.Members)
         {

@@ -11,16 +11,22 @@ public sealed class FirewallFailoverTests
 
     [Theory]
     [InlineData(MemberKind.Current, 1)]
+    [InlineData(MemberKind.Current, 1, true)]
+    [InlineData(MemberKind.LatestRelease, 1, true)]
+    [InlineData(MemberKind.LatestRelease, 2, true)]
     [InlineData(MemberKind.Apache, 1)]
     [InlineData(MemberKind.Apache, 2)]
     [InlineData(MemberKind.LatestRelease, 1)]
     [InlineData(MemberKind.LatestRelease, 2)]
-    public async Task Leader_is_replaced_although_the_connection_between_its_followers_is_forgotten(MemberKind kind, int id)
+    public async Task Leader_is_replaced_although_the_connection_between_its_followers_is_forgotten(MemberKind kind, int id, bool usesTls = false)
     {
         MemberKind[] kinds = [MemberKind.Current, MemberKind.Current, MemberKind.Current];
         kinds[id - 1] = kind;
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new() { Network = network, Kinds = kinds }, Cancellation);
+        using QuorumTlsFiles tls = new();
+        Dictionary<string, string> settings = usesTls ? tls.Write(network.AddressOf(1), network.AddressOf(2), network.AddressOf(3)) : [];
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
+            new() { Network = network, Kinds = kinds, Configuration = settings }, Cancellation);
         while (await ensemble.ServesAsync(Cancellation) is { Id: not 3 } leader)
         {
             await leader.KillAsync();
