@@ -12,11 +12,6 @@ namespace Coordination.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
 {
-    /// <summary>
-    /// Larger arrays are left to the garbage collector. The pool keeps several arrays of each size, even when a limited heap is full.
-    /// </summary>
-    private static readonly int MaxPooled = (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 64, 2 << 20, 1 << 30);
-
     private byte[] _bytes;
     private int _length;
 
@@ -25,7 +20,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     public FrameBuffer(int initialCapacity = 512)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(initialCapacity);
-        _bytes = ArrayPool<byte>.Shared.Rent(initialCapacity);
+        _bytes = BufferPool.Rent(initialCapacity);
     }
 
     /// <summary>Gets the number of bytes written.</summary>
@@ -76,13 +71,13 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     public void Shrink(int capacity)
     {
         _length = 0;
-        capacity = Math.Min(capacity, MaxPooled / 2);
+        capacity = Math.Min(capacity, BufferPool.MaxPooled / 2);
         if (_bytes.Length <= capacity * 2)
             return;
 
         byte[] larger = _bytes;
-        _bytes = ArrayPool<byte>.Shared.Rent(capacity);
-        Release(larger);
+        _bytes = BufferPool.Rent(capacity);
+        BufferPool.Return(larger);
     }
 
     /// <inheritdoc/>
@@ -114,13 +109,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         _bytes = [];
         _length = 0;
         if (bytes.Length > 0)
-            Release(bytes);
-    }
-
-    private static void Release(byte[] bytes)
-    {
-        if (bytes.Length <= MaxPooled)
-            ArrayPool<byte>.Shared.Return(bytes);
+            BufferPool.Return(bytes);
     }
 
     private void Grow(int space)
@@ -131,9 +120,9 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         // The array is empty only after Dispose, and an array rented after Dispose would never be returned to the pool.
         ObjectDisposedException.ThrowIf(_bytes.Length == 0, this);
         int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + space));
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, checked(_length + space)));
+        byte[] larger = BufferPool.Rent(Math.Max(wanted, checked(_length + space)));
         _bytes.AsSpan(0, _length).CopyTo(larger);
-        Release(_bytes);
+        BufferPool.Return(_bytes);
         _bytes = larger;
     }
 }

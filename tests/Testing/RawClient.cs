@@ -48,11 +48,13 @@ public sealed class RawClient : IDisposable
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
     /// <summary>Connects the socket without sending a handshake.</summary>
-    public static async Task<RawClient> DialAsync(EndPoint server, int? receiveBuffer = null)
+    public static async Task<RawClient> DialAsync(EndPoint server, int? receiveBuffer = null, IPAddress? from = null)
     {
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         if (receiveBuffer is { } size)
             socket.ReceiveBufferSize = size;
+        if (from is not null)
+            socket.Bind(new IPEndPoint(from, 0));
         await socket.ConnectAsync(server);
         return new RawClient(socket);
     }

@@ -29,7 +29,7 @@ internal sealed partial class ServerLog
 
     [LoggerMessage(212, LogLevel.Warning,
         "Disconnected {Remote}: it left {Unread} bytes unread, and the total for all clients exceeds {Limit} bytes "
-        + "(coordination.maxTotalUnreadBytes)")]
+        + "(coordination.maxTotalUnreadBytes, or the free part of the memory limit)")]
     private static partial void LogUnreadAltogether(ILogger logger, IPEndPoint remote, long unread, long limit);
 
     [LoggerMessage(213, LogLevel.Warning,

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Net;
 using Coordination.Protocol;
@@ -131,7 +130,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>Returns space for a read. The buffer grows with the bytes that arrive, never with an untrusted length prefix.</summary>
     protected ArraySegment<byte> GetReceiveSpace()
     {
-        _received ??= ArrayPool<byte>.Shared.Rent(FirstBuffer);
+        _received ??= BufferPool.Rent(FirstBuffer);
         int length = _end - _start;
         if (length == 0)
         {
@@ -140,11 +139,11 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
         else if (_end == _received.Length)
         {
             byte[] target = length > _received.Length / 2
-                ? ArrayPool<byte>.Shared.Rent((int)Math.Min(2L * _received.Length, Array.MaxLength))
+                ? BufferPool.Rent((int)Math.Min(2L * _received.Length, Array.MaxLength))
                 : _received;
             Received.CopyTo(target);
             if (!ReferenceEquals(target, _received))
-                ArrayPool<byte>.Shared.Return(_received);
+                BufferPool.Return(_received);
             (_received, _start, _end) = (target, 0, length);
         }
 
@@ -157,7 +156,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>Copies bytes that the socket did not accept, and sets <see cref="IsSending"/>.</summary>
     protected void KeepUnsent(ReadOnlySpan<byte> bytes)
     {
-        (_unsent, _unsentStart, _unsentEnd) = (ArrayPool<byte>.Shared.Rent(bytes.Length), 0, bytes.Length);
+        (_unsent, _unsentStart, _unsentEnd) = (BufferPool.Rent(bytes.Length), 0, bytes.Length);
         bytes.CopyTo(_unsent);
         IsSending = true;
     }
@@ -177,7 +176,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     protected void ReleaseUnsent(bool isInUse = false)
     {
         if (_unsent is not null && !isInUse)
-            ArrayPool<byte>.Shared.Return(_unsent);
+            BufferPool.Return(_unsent);
         (_unsent, _unsentStart, _unsentEnd) = (null, 0, 0);
         IsSending = false;
     }
@@ -187,7 +186,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     protected void ReleaseReceived(bool isInUse = false)
     {
         if (_received is not null && !isInUse)
-            ArrayPool<byte>.Shared.Return(_received);
+            BufferPool.Return(_received);
         (_received, _start, _end) = (null, 0, 0);
     }
 
@@ -200,11 +199,11 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
         byte[]? smaller = null;
         if (length > 0)
         {
-            smaller = ArrayPool<byte>.Shared.Rent(Math.Max(length, FirstBuffer));
+            smaller = BufferPool.Rent(Math.Max(length, FirstBuffer));
             buffer.AsSpan(start, length).CopyTo(smaller);
         }
 
-        ArrayPool<byte>.Shared.Return(buffer);
+        BufferPool.Return(buffer);
         (buffer, start, end) = (smaller, 0, length);
     }
 }

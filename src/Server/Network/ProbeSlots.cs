@@ -1,8 +1,8 @@
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Limits the extra connections that are accepted for four-letter commands. When all slots are taken, a new connection evicts the oldest
-/// one, so silent peers cannot block others.
+/// Limits connections that have not shown yet what they want: incomplete TLS handshakes, or the extra connections for four-letter commands.
+/// When all slots are taken, a new connection evicts the oldest one, so silent peers cannot block others.
 /// </summary>
 internal sealed class ProbeSlots(int limit)
 {

@@ -5,8 +5,7 @@ namespace Coordination.Server.Replication;
 /// <summary>
 /// Divides a memory limit between the tree, clients and buffers. The tree gets only a third, because snapshots can double its memory: a learner
 /// loads the leader's tree next to its own, and a snapshot in progress keeps the old value of each changed znode. Each buffer gets only a
-/// small fraction, because a buffer can take several times the size of its content: it grows by doubling, and the array pool keeps the
-/// outgrown arrays.
+/// small fraction, because a buffer can take several times the size of its content while it grows by doubling.
 /// </summary>
 /// <param name="Limit">The memory limit in bytes; <see cref="long.MaxValue"/> for none.</param>
 /// <param name="MaxRequest">The largest request in bytes. Every buffer limit is at least this large.</param>
@@ -38,7 +37,23 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for connections. Most of it is not on the heap: idle connections have no buffers, and TLS uses native memory.</summary>
     public long ConnectionBytes => Math.Max(Limit, SmallestHeap) / 3;
 
+    /// <summary>How many connections may be before or in their TLS handshake. One that waits needs up to 8 KiB.</summary>
+    public int PendingHandshakes => Lower(int.MaxValue, Math.Max(Limit, SmallestHeap) / 32 / (8 << 10));
+
     private long Unit => Math.Max(Limit / 64, 2L * MaxRequest);
+
+    /// <summary>Returns the limit for unread responses that the rest of the memory allows. The shares do not all fit at their largest.</summary>
+    /// <param name="treeBytes">The size of the tree.</param>
+    /// <param name="clientBytes">The memory of watches and connections.</param>
+    public long UnreadBytesBeside(long treeBytes, long clientBytes)
+    {
+        long treeWithOldValues = treeBytes + (treeBytes / 2);
+        long otherBuffers = 12 * Unit;
+        long free = Math.Max(Limit, SmallestHeap) - treeWithOldValues - otherBuffers - clientBytes;
+
+        // A buffer can be twice as large as its content.
+        return Math.Max(free / 2, 2 * Unit);
+    }
 
     public static int Lower(int limit, long part) => (int)Math.Min(limit, part);
 

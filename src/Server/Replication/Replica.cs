@@ -250,6 +250,9 @@ internal sealed class Replica : IPeerEvents
     /// <inheritdoc cref="ReplySize.Estimate"/>
     public long? EstimateResponseSize(ClientLink link, ReadOnlySpan<byte> frame) => ReplySize.Estimate(link, _context.ReaderOf(frame), State, 0);
 
+    /// <summary>Closes the connections that cannot outlive <see cref="ReplaceState"/>.</summary>
+    public void DisconnectForNewState() => _connections.CloseAll(static link => link.Session is not null, CloseReason.StateReplaced);
+
     private void Start()
     {
         _started = true;
@@ -266,7 +269,7 @@ internal sealed class Replica : IPeerEvents
 
     private void Replace(RecoveredState state)
     {
-        _connections.CloseAll(static link => link.Session is not null, CloseReason.StateReplaced);
+        DisconnectForNewState();
         _unfinished.Abandon();
         _applied.Replace(state);
         _sessions.SkipUsedIds();

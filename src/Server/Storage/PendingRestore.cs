@@ -5,7 +5,7 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Makes a restore atomic. A marker file names the restored snapshot before that snapshot appears. From then on, whoever opens the directory
+/// Makes a restore atomic. A marker file names the restored snapshot before that snapshot appears. From then on, opening the directory
 /// finishes the restore if the snapshot exists, and drops it otherwise. For a member, the marker holds the new commit record.
 /// </summary>
 internal sealed class PendingRestore(IDisk disk, StorageOptions storage)

@@ -472,6 +472,8 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>Replaces the replica's tree. The new tree may contain uncommitted entries.</summary>
+    public void DisconnectClients() => Replica!.DisconnectForNewState();
+
     public void Replace(RecoveredState state)
     {
         Record.Applied = -1;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
@@ -136,7 +135,7 @@ internal sealed class RequestDispatcher(
             // The request leaves the queue first, because its response can close the connection and clear the queue.
             byte[] buffer = link.Queue.RemoveWaiting();
             Respond(link, frame, receivedAt, rejection);
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 

@@ -80,7 +80,7 @@ internal sealed class SessionQueue
     /// <param name="isChange">Whether the request is a write or a sync that cannot start yet.</param>
     public void AddWaiting(ReadOnlySpan<byte> frame, long receivedAt, ErrorCode rejection = ErrorCode.Ok, bool isChange = false, long responseBytes = 0)
     {
-        byte[] copy = ArrayPool<byte>.Shared.Rent(frame.Length);
+        byte[] copy = BufferPool.Rent(frame.Length);
         frame.CopyTo(copy);
         Waiting++;
         WaitingBytes += frame.Length;
@@ -137,7 +137,7 @@ internal sealed class SessionQueue
         _pending++;
         if (isSync)
             _pendingSyncs++;
-        ArrayPool<byte>.Shared.Return(EndWait(entry));
+        BufferPool.Return(EndWait(entry));
     }
 
     public void Clear()
@@ -145,7 +145,7 @@ internal sealed class SessionQueue
         for (; Count > 0; RemoveHead())
         {
             if (_entries[_head].Frame is not null)
-                ArrayPool<byte>.Shared.Return(EndWait(_entries[_head]));
+                BufferPool.Return(EndWait(_entries[_head]));
         }
 
         _pending = 0;

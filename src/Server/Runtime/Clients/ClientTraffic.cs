@@ -97,7 +97,8 @@ internal sealed class ClientTraffic
         _timer.Now = now;
         _backpressure.BytesToLog = bytesToLog;
         _replies.BeginIteration();
-        _largeReads.BeginIteration(now, UnreadBytes);
+        _slowReaders.AdjustLimit(_connections.Bytes);
+        _largeReads.BeginIteration(now, UnreadBytes, _slowReaders.MaxUnreadBytes);
     }
 
     public void Accept(ClientConnection connection)
@@ -310,7 +311,7 @@ internal sealed class ClientTraffic
         foreach (ClientLink link in dirty)
             Flush((ConnectedClient)link.Owner!);
 
-        if (UnreadBytes > _limits.MaxTotalUnread)
+        if (UnreadBytes > _slowReaders.MaxUnreadBytes)
             _slowReaders.SelectLargest(Clients).ForEach(Abort);
         _metrics.UnreadBytes = UnreadBytes;
         _backpressure.ResumeAll();

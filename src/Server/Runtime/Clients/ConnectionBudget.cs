@@ -1,10 +1,11 @@
+using System.Net;
 using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Limits the memory of connections and sessions. New sessions are rejected first, so that existing ones can still reconnect. The last part
-/// of the limit is kept for connections that have not sent a handshake, which include four-letter commands.
+/// Limits the memory of connections and sessions. Hosts with many connections are rejected before other hosts, and new sessions before
+/// reconnects. The last part of the limit is kept for connections that have not sent a handshake, which include four-letter commands.
 /// </summary>
 internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies dependencies)
 {
@@ -13,14 +14,20 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
 
     public const int MinSessions = 16 << 10;
 
+    /// <summary>A host with fewer connections is not suspected of a leak.</summary>
+    private const int ManyPerHost = 16;
+
     private const int TlsBytes = 40 << 10;
 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
 
     private readonly long _limit = dependencies.Limits.MaxConnectionBytes;
+    private readonly Dictionary<IPAddress, int> _admittedByHost = [];
     private long _bytes;
     private long _admittedBytes;
+
+    public long Bytes => _bytes;
 
     public bool IsExceeded => _bytes > _limit;
 
@@ -29,18 +36,22 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     public void Remove(ConnectedClient client)
     {
         _bytes -= BytesOf(client);
-        if (client.SentHandshake)
-            _admittedBytes -= BytesOf(client);
+        if (!client.SentHandshake)
+            return;
+
+        _admittedBytes -= BytesOf(client);
+        if (--_admittedByHost[HostOf(client)] == 0)
+            _admittedByHost.Remove(HostOf(client));
     }
 
     /// <summary>Whether a handshake fits. If so, the caller must set <see cref="ConnectedClient.SentHandshake"/>.</summary>
     public bool TryAdmit(ConnectedClient client, ReadOnlySpan<byte> handshake, IReadOnlyCollection<ConnectedClient> all)
     {
         bool isNew = AdmissionControl.SessionIdOf(handshake) == 0;
-        long keptFree = _limit / (isNew ? 8 : 32);
+        int ofHost = _admittedByHost.GetValueOrDefault(HostOf(client));
         ReplicaStatistics statistics = replica.Statistics;
         int sessions = statistics.SessionCount + statistics.LocalSessionCount;
-        if (_admittedBytes + BytesOf(client) > _limit - keptFree)
+        if (_admittedBytes + BytesOf(client) > LimitFor(hasMany: ofHost >= ManyPerHost, isNew))
         {
             ReportRejected(client, all);
             return false;
@@ -54,6 +65,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
         }
 
         _admittedBytes += BytesOf(client);
+        _admittedByHost[HostOf(client)] = ofHost + 1;
         return true;
     }
 
@@ -62,6 +74,16 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
         dependencies.Log.Memory.TooManyConnections(client.Connection.RemoteAddress, all.Select(static other => other.Link));
         dependencies.Metrics.ConnectionRefused();
     }
+
+    private long LimitFor(bool hasMany, bool isNew) => _limit / 32 * ((hasMany, isNew) switch
+    {
+        (hasMany: true, isNew: true) => 24,
+        (hasMany: true, isNew: false) => 27,
+        (hasMany: false, isNew: true) => 28,
+        (hasMany: false, isNew: false) => 31,
+    });
+
+    private static IPAddress HostOf(ConnectedClient client) => client.Connection.RemoteAddress.Address;
 
     private static int BytesOf(ConnectedClient client) => client.Connection.IsSecure ? TlsBytes : PlainBytes;
 }

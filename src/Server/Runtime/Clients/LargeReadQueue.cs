@@ -49,11 +49,12 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
 
     /// <param name="now">Monotonic milliseconds.</param>
     /// <param name="unread">The unread bytes of all clients.</param>
-    public void BeginIteration(long now, long unread)
+    /// <param name="maxUnread">The current limit for those bytes.</param>
+    public void BeginIteration(long now, long unread, long maxUnread)
     {
         _now = now;
         _cost = 0;
-        _isMemoryShort = unread > limits.MaxTotalUnread / 4;
+        _isMemoryShort = unread > maxUnread / 4;
     }
 
     /// <summary>Queues the connection if its next request is a large read that has to wait.</summary>

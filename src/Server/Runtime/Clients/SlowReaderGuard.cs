@@ -16,6 +16,19 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     /// <summary>The unread bytes of all clients, as last counted.</summary>
     public long UnreadBytes { get; private set; }
 
+    /// <summary>The current limit for <see cref="UnreadBytes"/>.</summary>
+    public long MaxUnreadBytes { get; private set; } = limits.MaxTotalUnread;
+
+    /// <summary>Fits <see cref="MaxUnreadBytes"/> into the memory that the tree, the watches and the connections leave free.</summary>
+    public void AdjustLimit(long connectionBytes)
+    {
+        if (limits.UnreadBudget is not { } budget)
+            return;
+
+        long allowed = budget.UnreadBytesBeside(replica.Statistics.TreeBytes, replica.State.Watches!.Bytes + connectionBytes);
+        MaxUnreadBytes = Math.Min(limits.MaxTotalUnread, allowed);
+    }
+
     /// <summary>Updates <see cref="UnreadBytes"/> for a client, and starts its reading deadline if it has too many unread bytes.</summary>
     public void Count(ConnectedClient client)
     {
@@ -109,17 +122,17 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         foreach (ConnectedClient client in clients)
             Count(client);
         List<ConnectedClient> largest = [];
-        if (UnreadBytes <= limits.MaxTotalUnread)
+        if (UnreadBytes <= MaxUnreadBytes)
             return largest;
 
         ConnectedClient[] all = [.. clients];
         Array.Sort(all, static (one, other) => other.CountedUnread.CompareTo(one.CountedUnread) is var order and not 0
             ? order
             : one.Link.Id.CompareTo(other.Link.Id));
-        for (long excess = UnreadBytes - limits.MaxTotalUnread + (limits.MaxTotalUnread / 8); excess > 0; excess -= largest[^1].CountedUnread)
+        for (long excess = UnreadBytes - MaxUnreadBytes + (MaxUnreadBytes / 8); excess > 0; excess -= largest[^1].CountedUnread)
         {
             ConnectedClient client = all[largest.Count];
-            log.TotalUnreadExceeded(client.Connection.RemoteAddress, client.CountedUnread, limits.MaxTotalUnread);
+            log.TotalUnreadExceeded(client.Connection.RemoteAddress, client.CountedUnread, MaxUnreadBytes);
             metrics.SlowReaderDisconnected();
             largest.Add(client);
         }

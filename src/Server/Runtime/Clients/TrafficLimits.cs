@@ -31,6 +31,9 @@ internal sealed record TrafficLimits
     /// <summary>The limit on all clients' unread output. Above it, the clients with the most unread output are disconnected.</summary>
     public long MaxTotalUnread { get; init; } = 1 << 30;
 
+    /// <summary>The budget that lowers <see cref="MaxTotalUnread"/> while the rest of the memory is in use, or null.</summary>
+    public MemoryBudget? UnreadBudget { get; init; }
+
     /// <summary>The most reads that may be queued on one connection while they wait for its earlier writes.</summary>
     public int MaxWaitingReads { get; init; } = 128;
 
@@ -94,6 +97,7 @@ internal sealed record TrafficLimits
         MaxConnectionBytes = budget.ConnectionBytes,
         MaxReceivingBytes = budget.ReceivingBytes,
         MaxTotalUnread = MaxTotalUnread == long.MaxValue ? MaxTotalUnread : Math.Min(MaxTotalUnread, budget.UnreadBytes),
+        UnreadBudget = MaxTotalUnread == long.MaxValue ? null : budget,
         MaxIterationOutput = MemoryBudget.Lower(MaxIterationOutput, budget.BurstBytes),
         MaxWaitingResponseBytes = MemoryBudget.Lower(MaxWaitingResponseBytes, budget.BurstBytes),
     };

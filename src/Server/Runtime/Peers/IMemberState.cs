@@ -17,6 +17,9 @@ internal interface IMemberState
 
     void AllowSnapshots();
 
+    /// <summary>Disconnects the clients before a second tree is loaded. It needs their memory, and installing it would disconnect them.</summary>
+    void DisconnectClients();
+
     /// <summary>Replaces the tree with the state that is now on disk.</summary>
     void Replace(RecoveredState state);
 }

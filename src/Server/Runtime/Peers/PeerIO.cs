@@ -203,9 +203,13 @@ internal sealed class PeerIO(PeerIODependencies parts)
     {
         // It is safe to decide this before the truncation runs, because the tree does not change until the truncation has completed.
         bool mustRebuild = last < parts.State.LastProcessed;
+        if (mustRebuild)
+            parts.State.DisconnectClients();
         parts.State.SuspendSnapshots();
         return () =>
         {
+            if (mustRebuild)
+                SnapshotReceiver.MakeRoom();
             bool isDone = parts.Store.TryTruncate(last, mustRebuild, out RecoveredState? rebuilt);
             Input(() =>
             {
@@ -217,7 +221,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
                 }
 
                 if (rebuilt is not null)
-                    parts.State.Replace(rebuilt);
+                    ReplaceTree(rebuilt);
                 parts.Peer.Truncated(last);
             });
         };
@@ -239,11 +243,16 @@ internal sealed class PeerIO(PeerIODependencies parts)
             Input(() =>
             {
                 parts.State.AllowSnapshots();
-                parts.State.Replace(state);
-                SnapshotReceiver.MakeRoom();
+                ReplaceTree(state);
                 parts.Peer.SnapshotInstalled(command.Zxid);
             });
         };
+    }
+
+    private void ReplaceTree(RecoveredState state)
+    {
+        parts.State.Replace(state);
+        SnapshotReceiver.MakeRoom();
     }
 
     private void Input(Action input) => parts.Post(new LoopInput(LoopInputKind.Member, input));

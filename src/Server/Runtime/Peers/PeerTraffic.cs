@@ -287,6 +287,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             if (command.Kind != TransferKind.LoadSnapshot || !ReferenceEquals(command.Link, peer.Link))
                 continue;
 
+            parts.State.DisconnectClients();
             _sender = peer;
             peer.ProgressAt = _now;
             peer.Receiver = new SnapshotReceiver(

@@ -20,5 +20,8 @@ internal sealed class ReplicaMemberState(Replica replica, SnapshotPipeline snaps
     public void AllowSnapshots() => snapshots.Allow();
 
     /// <inheritdoc/>
+    public void DisconnectClients() => replica.DisconnectForNewState();
+
+    /// <inheritdoc/>
     public void Replace(RecoveredState state) => replica.ReplaceState(state);
 }

@@ -16,10 +16,34 @@ public sealed class ConnectionBudgetTests
         {
             for (int i = 0; i < 100; i++)
                 server.Dial();
-            Assert.Equal(28, Enumerable.Range(0, 40).Count(_ => TryOpenSession(server)));
-            Assert.InRange(server.Traffic.Clients.Count, 28, 32);
+            Assert.Equal(24, Enumerable.Range(0, 40).Count(_ => TryOpenSession(server)));
+            Assert.InRange(server.Traffic.Clients.Count, 24, 32);
             server.Traffic.DisconnectSessions();
         }
+    }
+
+    [Fact]
+    public void Hosts_with_many_connections_leave_memory_for_other_hosts()
+    {
+        using TrafficDriver server = new(new TrafficLimits { MaxConnectionBytes = 64 * ConnectionBudget.PlainBytes });
+        Assert.Equal(48, Enumerable.Range(0, 100).Count(i => TryOpenSession(server, host: (byte)(1 + (i % 2)))));
+        Assert.Equal(8, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
+
+        // A host is judged by its open connections only.
+        server.Traffic.DisconnectSessions();
+        Assert.Equal(48, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
+        Assert.True(TryOpenSession(server, host: 1));
+    }
+
+    [Theory]
+    [InlineData(192)]
+    [InlineData(768)]
+    [InlineData(6144)]
+    public void Unread_responses_lose_their_share_only_when_clients_fill_the_rest(long heapMiB)
+    {
+        MemoryBudget budget = new(heapMiB << 20, MaxRequest: 1 << 20);
+        Assert.True(budget.UnreadBytesBeside(budget.TreeBytes / 2, clientBytes: 0) >= budget.UnreadBytes);
+        Assert.InRange(budget.UnreadBytesBeside(budget.TreeBytes, budget.ConnectionBytes), 2 * budget.MaxRequest, budget.UnreadBytes / 2);
     }
 
     [Fact]
@@ -51,9 +75,9 @@ public sealed class ConnectionBudgetTests
         }
     }
 
-    private static bool TryOpenSession(TrafficDriver server)
+    private static bool TryOpenSession(TrafficDriver server, byte host = 1)
     {
-        ScriptedConnection connection = server.Dial();
+        ScriptedConnection connection = server.Dial(host);
         connection.Arrive(TrafficDriver.Handshake(10_000));
         server.RunAll();
         return !connection.IsClosed;

@@ -5,8 +5,8 @@ using Coordination.Server.Network;
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
 /// <summary>A connection without a socket. The test controls what arrives and how much the peer reads.</summary>
-internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> readable, Action<ScriptedConnection> writable)
-    : ClientConnection(new IPEndPoint(IPAddress.Loopback, 40_000 + number))
+internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> readable, Action<ScriptedConnection> writable, byte host = 1)
+    : ClientConnection(new IPEndPoint(new IPAddress([127, 0, 0, host]), 40_000 + number))
 {
     private long _unsent;
     private bool _isWaiting;

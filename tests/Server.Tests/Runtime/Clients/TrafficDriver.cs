@@ -73,12 +73,13 @@ internal sealed class TrafficDriver : IDisposable
     }
 
     /// <summary>Opens a connection without a handshake.</summary>
-    public ScriptedConnection Dial()
+    public ScriptedConnection Dial(byte host = 1)
     {
         ScriptedConnection connection = new(
             ++_connections,
             it => Post(new LoopInput(LoopInputKind.Readable, it)),
-            it => Post(new LoopInput(LoopInputKind.Writable, it)));
+            it => Post(new LoopInput(LoopInputKind.Writable, it)),
+            host);
         Post(new LoopInput(LoopInputKind.Accepted, connection));
         RunIteration();
         return connection;

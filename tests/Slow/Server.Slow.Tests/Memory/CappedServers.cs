@@ -14,7 +14,7 @@ internal sealed class CappedServers(ProcessEnsemble ensemble, Dictionary<string,
 
     public RunningProcess this[int server] => ensemble.Members[server].Process;
 
-    public static async Task<CappedServers> StartAsync(int count, int heapMiB, bool fsyncs = false)
+    public static async Task<CappedServers> StartAsync(int count, int heapMiB, bool fsyncs = false, Dictionary<string, string>? settings = null)
     {
         LinuxOnly.Require();
         Dictionary<string, string?> environment = new() { [HeapVariable] = HeapValue(heapMiB) };
@@ -26,7 +26,7 @@ internal sealed class CappedServers(ProcessEnsemble ensemble, Dictionary<string,
             TickTime = 2000,
 
             // With these long timeouts, a paused follower stays connected until its backlog exceeds the memory limit.
-            Configuration = new Dictionary<string, string>
+            Configuration = new Dictionary<string, string>(settings ?? [])
             {
                 ["initLimit"] = "30",
                 ["syncLimit"] = "30",

@@ -44,7 +44,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         int entry = (leader + 1) % count;
         using RawClient client = await servers.ConnectAsync(entry);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/lock", [], CreateMode.Ephemeral)).Header.Error);
-        int created = await FillAsync(client, size);
+        int created = await client.FillTreeAsync(size);
         Assert.InRange((long)created * size, 40 * Megabyte, 50 * Megabyte);
         foreach (int server in servers.All)
             await servers.LogsAsync(server, "At the limit, writes that grow it are rejected");
@@ -115,7 +115,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         await servers.LogsAsync(leader, $"Server {small + 1} has the smallest memory limit");
         await servers.KillAsync(small);
         using RawClient client = await servers.ConnectAsync(leader);
-        Assert.InRange(await FillAsync(client, Megabyte), 40, 50);
+        Assert.InRange(await client.FillTreeAsync(Megabyte), 40, 50);
         await RestartAsync(192);
 
         await RestartAsync(768);
@@ -171,11 +171,11 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192);
         int leader = await servers.ServeAsync();
         using RawClient holder = await servers.ConnectAsync(leader);
-        await FillAsync(holder, Megabyte);
+        await holder.FillTreeAsync(Megabyte);
         foreach (int server in (int[])[leader, (leader + 1) % 3])
         {
             for (int i = 0; i < 20; i++)
-                await LeakAsync(Keep(await servers.ConnectAsync(server)), restores: server != leader);
+                await Keep(await servers.ConnectAsync(server)).LeakWatchesAsync(restores: server != leader);
             await servers.LogsAsync(server, $"The connections with the most watches: session 0x{_clients[^20].Session.SessionId:x} ");
 
             using RawClient waiter = await servers.ConnectAsync(server);
@@ -198,11 +198,11 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         CappedServers servers = _servers = await CappedServers.StartAsync(1, heapMiB: 192);
         await servers.ServeAsync();
         using RawClient holder = await servers.ConnectAsync(0);
-        await FillAsync(holder, Megabyte);
+        await holder.FillTreeAsync(Megabyte);
 
         // The tree, the watches and the connections must fit into the heap together.
         for (int i = 0; i < 20; i++)
-            await LeakAsync(Keep(await servers.ConnectAsync(0)), restores: false);
+            await Keep(await servers.ConnectAsync(0)).LeakWatchesAsync(restores: false);
         AuthPacket credentials = new(0, "digest", Encoding.UTF8.GetBytes($"{new string('u', nameLength)}:password"));
         await Assert.ThrowsAnyAsync<IOException>(async () =>
         {
@@ -334,38 +334,6 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     {
         _clients.Add(client);
         return client;
-    }
-
-    /// <summary>Sets watches until the server rejects one.</summary>
-    private static async Task LeakAsync(RawClient client, bool restores)
-    {
-        await client.CallAsync(OpCode.Exists, new ExistsRequest("/zookeeper/coordination/rejected-watches", Watch: false));
-        using FrameBuffer requests = new();
-        for (bool isRejected = false; !isRejected; requests.Clear())
-        {
-            string[] paths = [.. Enumerable.Range(0, 200).Select(static _ => $"/leaked/{Guid.CreateVersion7()}")];
-            if (restores)
-                RawClient.WriteFrame(requests, 1, OpCode.SetWatches2, new SetWatches2(0, [], paths[..100], [], paths[100..150], paths[150..]));
-            else
-                Array.ForEach(paths, path => RawClient.WriteFrame(requests, 1, OpCode.Exists, new ExistsRequest(path, true)));
-            await client.SendBytesAsync(requests.WrittenMemory);
-            for (int i = 0; i < (restores ? 1 : paths.Length); i++)
-                isRejected |= (await client.ReadReplyAsync())!.Header.Error == ErrorCode.BadArguments;
-        }
-    }
-
-    private static async Task<int> FillAsync(RawClient client, int size)
-    {
-        byte[] value = new byte[size];
-        for (int created = 0; ; created++)
-        {
-            ErrorCode error = (await client.CreateAsync($"/n{created}", value)).Header.Error;
-            if (error == ErrorCode.Ok)
-                continue;
-
-            Assert.Equal(ErrorCode.NotReadOnly, error);
-            return created;
-        }
     }
 
     /// <summary>Sends the writes in multis of about half a megabyte.</summary>
