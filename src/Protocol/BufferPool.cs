@@ -1,33 +1,46 @@
 using System.Buffers;
+using System.Collections.Concurrent;
+using System.Numerics;
 
 namespace Coordination.Protocol;
 
 /// <summary>
-/// Pools the buffers of connections. The shared pool keeps dozens of arrays of each size, even when a limited heap is full. In a small heap,
-/// large arrays therefore come from a pool that keeps only two of each size.
+/// Pools the buffers of connections. The shared pool keeps dozens of arrays of each size, even when a limited heap is full. Arrays that are
+/// large for the heap are therefore held weakly: they are reused until a full collection frees them.
 /// </summary>
 internal static class BufferPool
 {
     private const long SmallHeap = 4L << 30;
+    private const int MaxSizeBits = 30;
 
-    private static readonly long Heap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    private static readonly int MaxShared = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes < SmallHeap ? 64 << 10 : 64 << 20;
 
-    /// <summary>Larger arrays are left to the garbage collector.</summary>
-    public static readonly int MaxPooled = (int)Math.Clamp(Heap / 64, 2 << 20, 1 << 30);
+    /// <summary>The returned arrays, by the binary logarithm of their length.</summary>
+    private static readonly ConcurrentStack<WeakReference<byte[]>>[] Large =
+        [.. Enumerable.Range(0, MaxSizeBits + 1).Select(static _ => new ConcurrentStack<WeakReference<byte[]>>())];
 
-    private static readonly int MaxShared = Heap < SmallHeap ? 64 << 10 : int.MaxValue;
-    private static readonly ArrayPool<byte> Bounded = ArrayPool<byte>.Create(MaxPooled, maxArraysPerBucket: 2);
-
-    public static byte[] Rent(int length) => length <= MaxShared ? ArrayPool<byte>.Shared.Rent(length) : Bounded.Rent(length);
+    public static byte[] Rent(int length) => IsLarge(length) ? RentLarge(length) : ArrayPool<byte>.Shared.Rent(length);
 
     public static void Return(byte[] bytes)
     {
-        if (bytes.Length > MaxPooled)
-            return;
-
-        if (bytes.Length <= MaxShared)
-            ArrayPool<byte>.Shared.Return(bytes);
+        if (IsLarge(bytes.Length))
+            Large[int.Log2(bytes.Length)].Push(new(bytes));
         else
-            Bounded.Return(bytes);
+            ArrayPool<byte>.Shared.Return(bytes);
+    }
+
+    // The shared pool allocates still larger arrays without keeping them.
+    private static bool IsLarge(int length) => length > MaxShared && length <= 1 << MaxSizeBits;
+
+    private static byte[] RentLarge(int length)
+    {
+        int size = (int)BitOperations.RoundUpToPowerOf2((uint)length);
+        while (Large[int.Log2(size)].TryPop(out WeakReference<byte[]>? returned))
+        {
+            if (returned.TryGetTarget(out byte[]? bytes))
+                return bytes;
+        }
+
+        return GC.AllocateUninitializedArray<byte>(size);
     }
 }

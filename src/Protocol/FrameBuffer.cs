@@ -12,6 +12,9 @@ namespace Coordination.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
 {
+    /// <summary>The largest capacity that <see cref="Shrink"/> keeps.</summary>
+    private static readonly int MaxKept = (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 128, 1 << 20, 1 << 29);
+
     private byte[] _bytes;
     private int _length;
 
@@ -71,7 +74,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
     public void Shrink(int capacity)
     {
         _length = 0;
-        capacity = Math.Min(capacity, BufferPool.MaxPooled / 2);
+        capacity = Math.Min(capacity, MaxKept);
         if (_bytes.Length <= capacity * 2)
             return;
 

@@ -42,18 +42,18 @@ internal sealed class ServerListeners : IAsyncDisposable
             _probes = new ProbeSlots(DescriptorLimit.Probes);
 
         _polled = poll is null ? null : new PollingTransport(poll, events);
-        ProbeSlots pending = new(options.MemoryBudget.PendingHandshakes);
         ClientTlsHandshake? tls = null;
         if (certificates is not null)
         {
             Handshakes = new HandshakeSlots(options.Tls.MaxHandshakes, environment.Time);
-            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, events, environment.Time);
+            ProbeSlots waiting = new(options.MemoryBudget.WaitingHandshakes);
+            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, waiting, events, environment.Time);
             if (options.Tls.Port is not null)
-                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync, Successor = _polled, Pending = pending };
+                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync, Successor = _polled };
         }
 
         _client = tls is not null && options.Tls.OnClientPort
-            ? new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync, Successor = _polled, Pending = pending }
+            ? new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync, Successor = _polled }
             : new StreamTransport(events, environment.Time);
     }
 

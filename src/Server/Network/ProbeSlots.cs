@@ -1,7 +1,7 @@
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Limits connections that have not shown yet what they want: incomplete TLS handshakes, or the extra connections for four-letter commands.
+/// Limits connections that have not sent a request yet: those that wait for a TLS handshake, or the extra ones for four-letter commands.
 /// When all slots are taken, a new connection evicts the oldest one, so silent peers cannot block others.
 /// </summary>
 internal sealed class ProbeSlots(int limit)

@@ -20,6 +20,12 @@ internal sealed class CreateSessionOperation() : WriteOperation(OpCode.CreateSes
 /// <summary>Closes a session, whether on request or on expiry, and deletes its ephemerals under the same zxid.</summary>
 internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSession)
 {
+    /// <summary>A path and its <see cref="PendingZnode"/>.</summary>
+    private const int BytesPerEphemeral = 256;
+
+    /// <summary>Estimates the memory that the leader needs for a session's close until it is applied.</summary>
+    public static long CostOf(long session, CommittedState state) => (long)state.Tree.Indexes.EphemeralsOf(session).Count * BytesPerEphemeral;
+
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller) =>
         Prepare(caller.SessionId, pending);

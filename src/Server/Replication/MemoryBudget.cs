@@ -37,8 +37,8 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for connections. Most of it is not on the heap: idle connections have no buffers, and TLS uses native memory.</summary>
     public long ConnectionBytes => Math.Max(Limit, SmallestHeap) / 3;
 
-    /// <summary>How many connections may be before or in their TLS handshake. One that waits needs up to 8 KiB.</summary>
-    public int PendingHandshakes => Lower(int.MaxValue, Math.Max(Limit, SmallestHeap) / 32 / (8 << 10));
+    /// <summary>How many connections may wait for the start of their TLS handshake. Each needs up to 8 KiB.</summary>
+    public int WaitingHandshakes => Lower(int.MaxValue, Math.Max(Limit, SmallestHeap) / 32 / (8 << 10));
 
     private long Unit => Math.Max(Limit / 64, 2L * MaxRequest);
 

@@ -43,9 +43,6 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     /// <summary>The transport that takes over each connection after its handshake, or null. Stop it after this transport.</summary>
     public PollingTransport? Successor { get; init; }
 
-    /// <summary>Limits the accepted sockets whose handshake has not ended, which the event loop cannot count. Null means no limit.</summary>
-    public ProbeSlots? Pending { get; init; }
-
     /// <inheritdoc/>
     public void Listen(Listener listener)
     {
@@ -201,8 +198,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         ConnectionLimit limit = listener.Counter.TryEnter(remote.Address);
         if (limit == ConnectionLimit.None)
         {
-            IDisposable? slot = Pending?.Take(() => Evict(socket, remote));
-            Run(() => ServeAcceptedAsync(listener, socket, remote, slot));
+            Run(() => ServeAcceptedAsync(listener, socket, remote));
         }
         else if (limit == ConnectionLimit.Total && listener.Overflow is { } overflow)
         {
@@ -215,20 +211,12 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         }
     }
 
-    private void Evict(Socket socket, IPEndPoint remote)
-    {
-        events.HandshakeFailed(remote, "the memory for incomplete handshakes is full, and this one was the oldest");
-        socket.Close(0);
-    }
-
-    private async Task ServeAcceptedAsync(Listener listener, Socket socket, IPEndPoint remote, IDisposable? slot)
+    private async Task ServeAcceptedAsync(Listener listener, Socket socket, IPEndPoint remote)
     {
         bool isPassedOn = false;
         try
         {
-            SecuredStream secured;
-            using (slot)
-                secured = await AcceptHandshake(socket, remote, _scope.Stopping);
+            SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
             isPassedOn = TryPassOn(socket, secured, remote, listener.Accepted, events.AcceptFailed, () => listener.Counter.Leave(remote.Address));
             if (isPassedOn)
                 return;

@@ -11,17 +11,29 @@ namespace Coordination.Server.Network;
 
 /// <summary>The server side of the TLS handshake with clients. Handshakes are limited in duration and in number.</summary>
 /// <param name="slots">The handshakes of all client ports.</param>
+/// <param name="waitingSlots">Limits the connections whose handshake has not started, which the event loop cannot count.</param>
 /// <param name="events">Receives the reason for each failed handshake.</param>
 internal sealed class ClientTlsHandshake(
-    ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events, TimeProvider time)
+    ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, ProbeSlots waitingSlots, IConnectionEvents events, TimeProvider time)
 {
+    private const string TooManyWaiting = "too many connections are waiting for a handshake. If this repeats, give the server more memory";
+
     /// <summary>Runs the handshake if the client starts one, and otherwise serves plain text (port unification).</summary>
     public async Task<SecuredStream> DetectAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
         using TimeLimit limit = new(options.DetectionTimeout, time, stopping);
-        return await PeekAsync(socket, limit.Token) == ClientHelloStream.HandshakeRecord
+        int first;
+        using (waitingSlots.Take(Evict))
+            first = await PeekAsync(socket, limit.Token);
+        return first == ClientHelloStream.HandshakeRecord
             ? await AcceptAsync(socket, remote, stopping)
             : new SecuredStream(new NetworkStream(socket, ownsSocket: true));
+
+        void Evict()
+        {
+            events.HandshakeFailed(remote, TooManyWaiting);
+            socket.Close(0);
+        }
     }
 
     /// <exception cref="IOException">The handshake failed.</exception>
@@ -78,20 +90,36 @@ internal sealed class ClientTlsHandshake(
         return !limit.IsCancellationRequested;
     }
 
+    private static void CancelUnlessDisposed(CancellationTokenSource wait)
+    {
+        try
+        {
+            wait.Cancel();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The handshake ended while it was being evicted.
+        }
+    }
+
     private static bool HasDisconnected(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
 
     private async Task<bool> AuthenticateAsync(ClientHelloStream network, SslStream tls, IPEndPoint remote, CancellationToken stopping)
     {
         using TimeLimit limit = new(options.HandshakeTimeout, time, stopping);
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
+        using IDisposable waitingSlot = waitingSlots.Take(() => CancelUnlessDisposed(wait));
         try
         {
             // Wait for the client's first record before entering the queue, so that silent sockets cannot delay other clients.
-            if (!await network.ReadAheadAsync(limit.Token))
+            if (!await network.ReadAheadAsync(wait.Token))
                 return false;
 
             using HandshakeSlots.Ticket ticket = slots.Enter(() => network.Socket.Close(0));
-            if (!await WaitForTurnAsync(network.Socket, ticket, limit.Token))
+            if (!await WaitForTurnAsync(network.Socket, ticket, wait.Token))
                 return !stopping.IsCancellationRequested && Fail(remote, "too many handshakes are in progress");
+
+            waitingSlot.Dispose();
 
             // The first record is in memory, so this call computes the response before it returns.
             Task handshake = tls.AuthenticateAsServerAsync(certificates.Current.CreateHandshake(), limit.Token);
@@ -102,7 +130,7 @@ internal sealed class ClientTlsHandshake(
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return Fail(remote, $"timed out after {options.HandshakeTimeout}");
+            return Fail(remote, limit.Token.IsCancellationRequested ? $"timed out after {options.HandshakeTimeout}" : TooManyWaiting);
         }
         catch (Exception e) when (e is not (SocketException or ObjectDisposedException or OperationCanceledException))
         {

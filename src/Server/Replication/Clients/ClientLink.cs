@@ -32,7 +32,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     private ReplyWriter? _replies;
     private Identities? _identities;
     private AuthId[]? _authIds;
-    private long _maxOutputBytes;
+    private ReplicaContext? _context;
     private SaslExchange? _sasl;
 
     public long Id { get; } = id;
@@ -125,7 +125,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     ErrorCode ICaller.OwnershipError =>
         Session is { IsLocal: true, IsUpgrading: false } ? ErrorCode.EphemeralOnLocalSession : ErrorCode.Ok;
 
-    long ICaller.MaxReplyBytes => _maxOutputBytes - Output.Length;
+    long ICaller.MaxReplyBytes => _context!.MaxOutputBytes - Output.Length;
 
     /// <summary>
     /// The identities to forward to the leader. None is ever removed, so the cached array is current if its length matches.
@@ -139,7 +139,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     {
         Queue.Totals = context.Statistics;
         _replies = replies;
-        _maxOutputBytes = context.Options.MaxOutputBytes;
+        _context = context;
         _identities = new Identities(context.Options.Access, RemoteAddress.Address, certificateSubject);
     }
 

@@ -16,6 +16,9 @@ internal readonly record struct ClientWrite(
     /// <summary>The size of the request body, set when the write is forwarded.</summary>
     public int Length { get; init; }
 
+    /// <summary>For a forwarded close, <see cref="CloseSessionOperation.CostOf"/>.</summary>
+    public long CloseCost { get; init; }
+
     public AuditedWrite? Audit { get; init; }
 }
 
@@ -31,6 +34,7 @@ internal sealed class ForwardedRequests
 
     /// <summary>The request bodies in the same order, kept in case they must be resent to the next leader.</summary>
     private readonly ByteQueue _records = new();
+    private long _closeCost;
 
     /// <summary>The number of writes forwarded to this leader.</summary>
     public long Sent { get; private set; }
@@ -40,7 +44,7 @@ internal sealed class ForwardedRequests
 
     public int Count => _requests.Count;
 
-    public int Bytes => _records.Content.Length;
+    public long Bytes => _records.Content.Length + _closeCost;
 
     /// <summary>Whether the oldest write cannot be applied yet, because earlier reads on its connection must be answered first.</summary>
     public bool IsBlockedByReads => _requests.TryPeek(out ClientWrite request) && request.Link is { HasDeferredReads: true, Stage: LinkStage.Serving };
@@ -53,6 +57,7 @@ internal sealed class ForwardedRequests
         Sent++;
         _requests.Enqueue(request with { Length = record.Length });
         _records.Add(record);
+        _closeCost += request.CloseCost;
     }
 
     /// <summary>Removes the oldest write if it is the one that caused the transaction.</summary>
@@ -99,6 +104,7 @@ internal sealed class ForwardedRequests
     {
         ClientWrite request = _requests.Dequeue();
         _records.Remove(request.Length);
+        _closeCost -= request.CloseCost;
         return request;
     }
 

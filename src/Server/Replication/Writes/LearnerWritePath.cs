@@ -22,8 +22,15 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     {
         Debug.Assert(context.InFlight.Proposals.Count == 0, "A role either proposes or forwards.");
         if (write.Operation is CloseSessionOperation)
+        {
             write.Link!.Session!.IsClosing = true;
-        Forwarded.Add(write, record);
+            Forwarded.Add(write with { CloseCost = CloseSessionOperation.CostOf(write.Session, applied.State) }, record);
+        }
+        else
+        {
+            Forwarded.Add(write, record);
+        }
+
         ClientLink? caller = write.Operation is CreateSessionOperation ? null : write.Link;
         Send(new ForwardedRequestHeader(write.Session, write.Xid, write.Operation.Code), record, caller);
     }

@@ -13,8 +13,8 @@ namespace Coordination.Server.Replication;
 internal readonly record struct Proposal(
     Transaction Transaction, WriteOperation Operation, ClientLink? Link, int Xid, long ReceivedAt, ErrorCode Rejection = ErrorCode.Ok)
 {
-    /// <summary>The size of the log entry, if this server proposed it for one of its own clients; otherwise 0.</summary>
-    public int ClientBytes { get; init; }
+    /// <summary>The size of the log entry and the cost of a close, if this server proposed it for one of its own clients; otherwise 0.</summary>
+    public long ClientBytes { get; init; }
 
     public AuditedWrite? Audit { get; init; }
 }
@@ -58,7 +58,8 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         log.Entries.Add(new LogEntrySpan(zxid, offset, log.Bytes.Length - offset));
         context.Peer.Propose(zxid, log.Bytes.WrittenSpan[offset..]);
         context.Outbox.JoinsQueue = _handovers?.JoinsQueue(record, applied.State.Tree, context.Now) == true;
-        int clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset;
+        long closeCost = record is CloseSessionTransaction ? CloseSessionOperation.CostOf(write.Session, applied.State) : 0;
+        long clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset + closeCost;
         context.InFlight.ProposedBytes += clientBytes;
         context.InFlight.Proposals.Enqueue(
             new Proposal(transaction, write.Operation, write.Link, write.Xid, write.ReceivedAt)

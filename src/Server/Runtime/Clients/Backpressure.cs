@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using Coordination.Protocol;
+using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
@@ -108,8 +111,16 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     /// <summary>Each forwarded write carries a copy of its connection's identities, so a connection with large ones may not pipeline.</summary>
     private static bool MultipliesIdentities(ClientLink link) => link.Outstanding != 0 && link.Identities.ExcessBytes > 0;
 
-    private static bool IsIdleWithSmallRequest(ConnectedClient client) =>
-        client.Link.Outstanding == 0 && (!client.Connection.TryPeekWord(out int length) || length <= TrafficLimits.SmallRequest);
+    private bool IsIdleWithSmallRequest(ConnectedClient client) => client.Link.Outstanding == 0 && CostOfNext(client) <= TrafficLimits.SmallRequest;
+
+    /// <summary>The length of the next request, or 0 if it is not known yet. A close is short, but deletes all of the session's ephemerals.</summary>
+    private long CostOfNext(ConnectedClient client)
+    {
+        Span<byte> start = stackalloc byte[sizeof(int) + RequestHeader.Size];
+        if (client.Connection.TryPeek(start) && (OpCode)BinaryPrimitives.ReadInt32BigEndian(start[^sizeof(int)..]) == OpCode.CloseSession)
+            return BinaryPrimitives.ReadInt32BigEndian(start) + CloseSessionOperation.CostOf(client.Link.SessionId, replica.State);
+        return client.Connection.TryPeekWord(out int length) ? length : 0;
+    }
 
     /// <summary>
     /// Whether the bytes waiting to be logged are below their limit. For a small request from a client with no unanswered requests, the

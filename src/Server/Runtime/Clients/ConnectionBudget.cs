@@ -4,8 +4,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Limits the memory of connections and sessions. Hosts with many connections are rejected before other hosts, and new sessions before
-/// reconnects. The last part of the limit is kept for connections that have not sent a handshake, which include four-letter commands.
+/// Limits the memory of connections and sessions. New sessions are rejected before reconnects, and hosts with many connections before
+/// other hosts. The last part of the limit is kept for connections that have not sent a handshake, which include four-letter commands.
 /// </summary>
 internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies dependencies)
 {
@@ -78,8 +78,8 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     private long LimitFor(bool hasMany, bool isNew) => _limit / 32 * ((hasMany, isNew) switch
     {
         (hasMany: true, isNew: true) => 24,
-        (hasMany: true, isNew: false) => 27,
         (hasMany: false, isNew: true) => 28,
+        (hasMany: true, isNew: false) => 29,
         (hasMany: false, isNew: false) => 31,
     });
 

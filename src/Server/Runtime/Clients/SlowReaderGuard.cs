@@ -27,6 +27,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
 
         long allowed = budget.UnreadBytesBeside(replica.Statistics.TreeBytes, replica.State.Watches!.Bytes + connectionBytes);
         MaxUnreadBytes = Math.Min(limits.MaxTotalUnread, allowed);
+        replica.SetResponseMemory(allowed);
     }
 
     /// <summary>Updates <see cref="UnreadBytes"/> for a client, and starts its reading deadline if it has too many unread bytes.</summary>

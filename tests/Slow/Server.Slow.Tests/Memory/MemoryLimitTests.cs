@@ -225,6 +225,45 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         Assert.InRange(await servers.MonitorAsync(0, "zk_num_alive_connections"), 2, 4096);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Sessions_whose_ephemerals_fill_the_tree_can_close_together(bool useLeader)
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192);
+        int leader = await servers.ServeAsync();
+        string parent = $"/{new string('p', 100)}";
+        using RawClient observer = await servers.ConnectAsync(leader);
+        await observer.CreateAsync(parent, []);
+        for (int i = 0; i < 100; i++)
+        {
+            MultiOperation create = new(OpCode.Create, $"{parent}/{i:d40}-", [], Acl.Open, CreateMode.EphemeralSequential);
+            await WriteAllAsync(Keep(await servers.ConnectAsync(useLeader ? leader : (leader + 1 + (i % 2)) % 3)), Enumerable.Repeat(create, 2000));
+        }
+
+        await Task.WhenAll(_clients.Select(static client => client.CallAsync(OpCode.CloseSession, default(EmptyRecord))));
+
+        Assert.Equal(leader, await servers.ServeAsync());
+        Assert.Equal(0, await servers.MonitorAsync(leader, "zk_ephemerals_count"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10)]
+    public async Task The_largest_responses_can_be_read_again_and_again(int readers)
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(1, heapMiB: 192);
+        await Keep(await servers.ConnectAsync(0)).FillTreeAsync(Megabyte / 2);
+        MultiRequest request = new([.. Enumerable.Repeat(new MultiOperation(OpCode.GetData, "/n0"), 40)]);
+
+        await Task.WhenAll(Enumerable.Range(0, readers).Select(async _ =>
+        {
+            using RawClient reader = await servers.ConnectAsync(0);
+            for (int i = 0; i < 200 / readers; i++)
+                Assert.InRange((await reader.CallAsync(OpCode.MultiRead, request)).Body.Length, 20 * Megabyte, 21 * Megabyte);
+        }));
+    }
+
     /// <summary>The clients send more data than fits in the heap, while the follower that the quorum depends on is paused.</summary>
     [Fact]
     public async Task Many_clients_with_large_writes_are_throttled_to_the_speed_of_the_quorum()
