@@ -12,6 +12,8 @@ namespace Coordination.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
 {
+    private const int MinTrimmed = 64 << 10;
+
     /// <summary>The largest capacity that <see cref="Shrink"/> keeps.</summary>
     private static readonly int MaxKept = (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 128, 1 << 20, 1 << 29);
 
@@ -115,6 +117,20 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
             BufferPool.Return(bytes);
     }
 
+    /// <summary>Keeps the content, but releases a large array that is mostly unused.</summary>
+    internal void TrimExcess()
+    {
+        if (_bytes.Length > Math.Max(4L * _length, MinTrimmed))
+            MoveTo(BufferPool.Rent(Math.Max(_length, 1)));
+    }
+
+    private void MoveTo(byte[] target)
+    {
+        WrittenSpan.CopyTo(target);
+        BufferPool.Return(_bytes);
+        _bytes = target;
+    }
+
     private void Grow(int space)
     {
         if (_bytes.Length - _length >= space)
@@ -123,9 +139,6 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         // The array is empty only after Dispose, and an array rented after Dispose would never be returned to the pool.
         ObjectDisposedException.ThrowIf(_bytes.Length == 0, this);
         int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + space));
-        byte[] larger = BufferPool.Rent(Math.Max(wanted, checked(_length + space)));
-        _bytes.AsSpan(0, _length).CopyTo(larger);
-        BufferPool.Return(_bytes);
-        _bytes = larger;
+        MoveTo(BufferPool.Rent(Math.Max(wanted, checked(_length + space))));
     }
 }

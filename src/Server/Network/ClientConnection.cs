@@ -10,8 +10,6 @@ namespace Coordination.Server.Network;
 /// </summary>
 internal abstract class ClientConnection(IPEndPoint remoteAddress)
 {
-    private const int FirstBuffer = 16 << 10;
-
     private byte[]? _received;
     private int _start;
     private int _end;
@@ -54,7 +52,10 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The bytes that were received but not yet consumed. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
-    /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read takes about 16 KiB from the socket.</summary>
+    /// <summary>The size of a new receive buffer. The connection can keep it for as long as a request is incomplete or has to wait.</summary>
+    public int FirstBuffer { get; set; } = 16 << 10;
+
+    /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read takes about <see cref="FirstBuffer"/> bytes.</summary>
     public int ReadTarget { get; set; } = int.MaxValue;
 
     /// <summary>The bytes that <see cref="KeepUnsent"/> stored and that are not sent yet.</summary>
@@ -190,7 +191,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
         (_received, _start, _end) = (null, 0, 0);
     }
 
-    private static void Trim(ref byte[]? buffer, ref int start, ref int end)
+    private void Trim(ref byte[]? buffer, ref int start, ref int end)
     {
         int length = end - start;
         if (buffer is null || (length > 0 && (buffer.Length <= FirstBuffer || length > buffer.Length / 4)))

@@ -206,6 +206,9 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
             return GetChildrenOperation.WriteNames(znode, space, ref reply);
 
         ZnodeData data = omitsValue ? default : znode.Data;
+        if (data.Length > space)
+            return data.Length;
+
         data.Write(ref reply);
         znode.ToWireStat().Write(ref reply);
         return ZnodeStat.Size + data.Length;

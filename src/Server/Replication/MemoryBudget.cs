@@ -47,7 +47,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <param name="clientBytes">The memory of watches and connections.</param>
     public long UnreadBytesBeside(long treeBytes, long clientBytes)
     {
-        long treeWithOldValues = treeBytes + (treeBytes / 2);
+        long treeWithOldValues = 2 * treeBytes;
         long otherBuffers = 12 * Unit;
         long free = Math.Max(Limit, SmallestHeap) - treeWithOldValues - otherBuffers - clientBytes;
 

@@ -54,6 +54,9 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         {
             output.Truncate(mark + sizeof(int) + ReplyHeader.Size);
             output.PatchInt32(mark + sizeof(int) + ErrorOffset, (int)error);
+
+            // A response that was rejected for its size has grown the buffer, and the limits count only the content.
+            output.TrimExcess();
         }
 
         output.EndFrame(mark);

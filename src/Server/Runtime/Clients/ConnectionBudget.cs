@@ -18,6 +18,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     private const int ManyPerHost = 16;
 
     private const int TlsBytes = 40 << 10;
+    private const int SmallBuffer = 2 << 10;
 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
@@ -31,7 +32,14 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
 
     public bool IsExceeded => _bytes > _limit;
 
-    public void Add(ConnectedClient client) => _bytes += BytesOf(client);
+    public void Add(ConnectedClient client)
+    {
+        _bytes += BytesOf(client);
+
+        // Full-size buffers for all connections would not fit beside the watches and a snapshot. TLS always delivers whole records.
+        if (_bytes > _limit / 4 && !client.Connection.IsSecure)
+            client.Connection.FirstBuffer = SmallBuffer;
+    }
 
     public void Remove(ConnectedClient client)
     {

@@ -7,17 +7,14 @@ namespace Coordination.Server.Runtime.Clients;
 /// <param name="limit">The most bytes reserved in total. A single reservation may exceed it.</param>
 internal sealed class ReceiveBudget(long limit)
 {
-    /// <summary>Requests up to this length need no reservation.</summary>
-    private const int Unreserved = 16 << 10;
-
     private readonly Queue<ConnectedClient> _waiting = new();
     private long _reserved;
 
-    /// <summary>Reserves memory for the connection's incomplete request.</summary>
+    /// <summary>Reserves memory for the connection's incomplete request, unless it fits into the first buffer.</summary>
     /// <returns>False if the connection must wait until its <see cref="ConnectedClient.WantedBytes"/> is 0.</returns>
     public bool TryReserve(ConnectedClient client)
     {
-        if (client.ReservedBytes > 0 || !client.Connection.TryPeekWord(out int length) || length <= Unreserved)
+        if (client.ReservedBytes > 0 || !client.Connection.TryPeekWord(out int length) || length <= client.Connection.FirstBuffer)
             return true;
 
         client.WantedBytes = length;

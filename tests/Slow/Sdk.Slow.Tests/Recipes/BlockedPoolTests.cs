@@ -188,9 +188,11 @@ public sealed class BlockedPoolTests
 
     private static T WhileThePoolIsBlocked<T>(Func<T> observe)
     {
+        // Earlier tests can leave many threads, and only a backlog larger than their number counts as starvation.
+        int blockers = Blockers + (2 * ThreadPool.ThreadCount);
         using var release = new ManualResetEventSlim();
-        using var ended = new CountdownEvent(Blockers);
-        for (int i = 0; i < Blockers; i++)
+        using var ended = new CountdownEvent(blockers);
+        for (int i = 0; i < blockers; i++)
         {
             ThreadPool.UnsafeQueueUserWorkItem(
                 _ =>

@@ -60,6 +60,10 @@ public sealed class DnsFailoverTests : IDisposable
         ensemble.StartAll();
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
 
+        // The members can serve before the followers have connected to each other. A handshake that loses its address waits for its timeout.
+        foreach (MemberProcess member in ensemble.Members)
+            await Eventually.HoldsAsync(async () => (await member.SendCommandAsync("diag", Cancellation)).Split("\tverified") is [_, _, _], member.ToString);
+
         await ChangeSecondAddressesAsync("del", ensemble.Members.Where(member => member != leader));
         Answer(network.AddressOf);
         await ensemble.RequireFailoverAsync("the followers' addresses have changed");

@@ -264,6 +264,17 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         }));
     }
 
+    [Fact]
+    public async Task A_response_that_is_rejected_for_its_size_leaves_no_buffer_behind()
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(1, heapMiB: 192);
+        await Keep(await servers.ConnectAsync(0)).FillTreeAsync(Megabyte / 2);
+        MultiRequest request = new([.. Enumerable.Repeat(new MultiOperation(OpCode.GetData, "/n0"), 60)]);
+
+        for (int i = 0; i < 20; i++)
+            Assert.Equal(ErrorCode.BadArguments, (await Keep(await servers.ConnectAsync(0)).CallAsync(OpCode.MultiRead, request)).Header.Error);
+    }
+
     /// <summary>The clients send more data than fits in the heap, while the follower that the quorum depends on is paused.</summary>
     [Fact]
     public async Task Many_clients_with_large_writes_are_throttled_to_the_speed_of_the_quorum()
