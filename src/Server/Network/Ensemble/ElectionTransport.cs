@@ -246,7 +246,10 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
                 try
                 {
-                    ElectionConnection connection = await ConnectAsync(server, new IPEndPoint(ip, address.Port), found).ConfigureAwait(false);
+                    using var moved = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+                    Task<ElectionConnection> attempt = ConnectAsync(server, new IPEndPoint(ip, address.Port), found, moved.Token);
+                    await host.CancelIfMovedAsync(ip, attempt, moved).ConfigureAwait(false);
+                    ElectionConnection connection = await attempt.ConfigureAwait(false);
                     host.Reached(ip);
                     options.Observer?.Dialed(server, failure: null);
                     Opened(server, connection);
@@ -306,16 +309,16 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
     }
 
-    private async Task<ElectionConnection> ConnectAsync(long server, IPEndPoint address, HostAddresses found)
+    private async Task<ElectionConnection> ConnectAsync(long server, IPEndPoint address, HostAddresses found, CancellationToken cancellationToken)
     {
-        using TimeLimit connect = Limit(options.ConnectTimeout);
+        using TimeLimit connect = new(options.ConnectTimeout, time, cancellationToken);
         Socket socket = await PeerResolver.ConnectAsync(address, found, connect.Token).ConfigureAwait(false);
         ElectionConnection? connection = null;
         try
         {
             Prepare(socket, options);
             ElectionGreeting greeting = Greeting((IPEndPoint)socket.LocalEndPoint!);
-            using TimeLimit limit = Limit(options.HandshakeTimeout);
+            using TimeLimit limit = new(options.HandshakeTimeout, time, cancellationToken);
             connection = Adopt(await options.Security.OpenOutgoingAsync(socket, server, limit.Token).ConfigureAwait(false));
             await connection.GreetAsync(greeting, limit.Token).ConfigureAwait(false);
             await options.Security.LogInAsync(connection.Stream, limit.Token).ConfigureAwait(false);

@@ -17,6 +17,8 @@ internal sealed class PeerHost(string name, Func<string, IPAddress[]> lookUp)
 {
     private const int MaxAddresses = 16;
 
+    private static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
+
     private readonly Lock _lock = new();
     private readonly bool _isLiteral = IPAddress.IsValid(name);
     private IPAddress[] _addresses = IPAddress.TryParse(name, out IPAddress? literal) ? [literal] : [];
@@ -55,6 +57,24 @@ internal sealed class PeerHost(string name, Func<string, IPAddress[]> lookUp)
 
         await Task.WhenAny(found.Lookup, found.Outdated).WaitAsync(cancellationToken).ConfigureAwait(false);
         return Known;
+    }
+
+    /// <summary>
+    /// Repeats the lookup while a connection attempt is stalled, and cancels the attempt if the host no longer has its address. Completes
+    /// when the attempt ends or is canceled.
+    /// </summary>
+    public async Task CancelIfMovedAsync(IPAddress address, Task attempt, CancellationTokenSource cancellation)
+    {
+        while (true)
+        {
+            await attempt.WaitAsync(StallTime, TimeProvider.System, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempt.IsCompleted)
+                return;
+            if (!Refresh().Addresses.Contains(address))
+                break;
+        }
+
+        await cancellation.CancelAsync().ConfigureAwait(false);
     }
 
     public void Reached(IPAddress address)

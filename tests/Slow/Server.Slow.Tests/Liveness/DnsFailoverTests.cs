@@ -60,16 +60,35 @@ public sealed class DnsFailoverTests : IDisposable
         ensemble.StartAll();
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
 
-        // The members can serve before the followers have connected to each other. A handshake that loses its address waits for its timeout.
-        foreach (MemberProcess member in ensemble.Members)
-            await Eventually.HoldsAsync(async () => (await member.SendCommandAsync("diag", Cancellation)).Split("\tverified") is [_, _, _], member.ToString);
-
         await ChangeSecondAddressesAsync("del", ensemble.Members.Where(member => member != leader));
         Answer(network.AddressOf);
         await ensemble.RequireFailoverAsync("the followers' addresses have changed");
 
         Task ChangeSecondAddressesAsync(string verb, IEnumerable<MemberProcess> members) => Task.WhenAll(members.Select(
             member => network.RunOnAsync(member.Id, Peers.IpTool, "addr", verb, $"{network.AddressOf(10 + member.Id)}/24", "dev", "eth0")));
+    }
+
+    [Fact]
+    public async Task Handshake_with_an_old_address_does_not_delay_the_election()
+    {
+        await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
+        await using ProcessEnsemble ensemble = await CreateAsync(network, usesTls: true);
+        (MemberProcess moving, string old) = (ensemble.Members[0], network.AddressOf(11));
+        await network.RunOnAsync(1, Peers.IpTool, "addr", "add", $"{old}/24", "dev", "eth0");
+        Answer(id => id == 1 ? old : network.AddressOf(id));
+        moving.Start();
+        await moving.LogsAsync("[100]");
+
+        // The kernel accepts the connection for the paused member.
+        moving.Pause();
+        ensemble.Members[1].Start();
+        await Eventually.HoldsAsync(
+            async () => (await network.RunOnAsync(2, "ss", "-Htn", "state", "established", "dst", old)).Trim().Length > 0, ensemble.ToString);
+        await network.RunOnAsync(1, Peers.IpTool, "addr", "del", $"{old}/24", "dev", "eth0");
+        Answer(network.AddressOf);
+        moving.Resume();
+
+        await ensemble.WriteAsync(moving).WaitAsync(TimeSpan.FromSeconds(5), Cancellation);
     }
 
     private void Answer(Func<long, string> answer)
