@@ -5,7 +5,6 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>Moving a data directory between Apache and Coordination and back must preserve every znode, stat and ACL.</summary>
-[Trait("Category", "Gate")]
 public sealed class FileExchangeTests
 {
     /// <param name="startsWithOwn">Whether the Coordination server fills the directory first.</param>

@@ -8,7 +8,6 @@ namespace Coordination.Compatibility.Tests;
 /// Tests kazoo 2.8's locks against Coordination's. Stock kazoo locks need <see cref="ContenderNaming.Kazoo"/>, and kazoo subclasses that
 /// use Curator's znode names work with the default naming. One test shows that mismatched naming gives no mutual exclusion.
 /// </summary>
-[Trait("Category", "Gate")]
 public sealed class KazooLockTests
 {
     private const string Path = "/locks/shared";

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-[Trait("Category", "Gate")]
 public sealed partial class ProgramTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
