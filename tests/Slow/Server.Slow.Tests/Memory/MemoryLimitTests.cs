@@ -10,6 +10,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Memory;
 
 /// <summary>Server processes with a limited heap survive a full tree, a paused follower, and many concurrent writers and readers.</summary>
+/// <remarks>The tests run alone, because the server disconnects a reader that other tests keep from reading.</remarks>
+[Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const int Megabyte = 1_000_000;
