@@ -1,0 +1,81 @@
+using System.ComponentModel.DataAnnotations;
+using Autofac.Extensions.DependencyInjection;
+using Lamar.Microsoft.DependencyInjection;
+
+namespace Coordination.Frameworks.Tests;
+
+public sealed class ContainerTests : ApplicationFixture
+{
+    public static MatrixTheoryData<Source, string> Containers => new([Source.JsonFile, Source.Server], ["Microsoft", "Autofac", "Lamar"]);
+
+    [Theory, MemberData(nameof(Containers))]
+    public async Task Each_options_interface_keeps_its_lifetime(Source source, string container)
+    {
+        await BuildAsync(source, ["Prices:Vat=19"], builder =>
+            Use(container, builder).AddOptions<Prices>().BindConfiguration("Prices").ValidateDataAnnotations().ValidateOnStart());
+        App.MapGet("/", static (HttpContext context) => string.Join(
+            ' ',
+            context.RequestServices.GetRequiredService<IOptions<Prices>>().Value.Vat,
+            context.RequestServices.GetRequiredService<IOptionsSnapshot<Prices>>().Value.Vat,
+            context.RequestServices.GetRequiredService<IOptionsMonitor<Prices>>().CurrentValue.Vat));
+        await App.StartAsync();
+
+        Assert.Equal("19 19 19", await GetAsync("/"));
+        await ChangeAsync("Prices:Vat=21");
+        await RespondsAsync("19 21 21", "/");
+        await AssertQuietAsync();
+    }
+
+    [Theory, MemberData(nameof(Containers))]
+    public async Task Options_whose_setup_reads_the_tenant_follow_every_change(Source source, string container)
+    {
+        await BuildAsync(source, ["Prices:Vat=19"], builder =>
+            Use(container, builder).AddHttpContextAccessor().AddOptions<Prices>().BindConfiguration("Prices")
+                .Configure<IHttpContextAccessor>(static (prices, http) => prices.Tenant = http.HttpContext!.Request.Query["tenant"]));
+        App.MapGet("/", static (HttpContext context) => context.RequestServices.GetRequiredService<IOptionsSnapshot<Prices>>().Value.ToString());
+        await App.StartAsync();
+
+        Assert.Equal("north 19", await GetAsync("/?tenant=north"));
+        for (int vat = 20; vat < 23; vat++)
+        {
+            await ChangeAsync($"Prices:Vat={vat}");
+            Assert.Equal($"south {vat}", await GetAsync("/?tenant=south"));
+            Assert.Equal($"north {vat}", await GetAsync("/?tenant=north"));
+        }
+
+        await AssertQuietAsync();
+    }
+
+    [Theory, MemberData(nameof(Containers))]
+    public async Task Setup_of_options_that_are_read_once_runs_once(Source source, string container)
+    {
+        int runs = 0;
+        await BuildAsync(source, ["Prices:Vat=19"], builder =>
+            Use(container, builder).AddOptions<Prices>().BindConfiguration("Prices").Configure(_ => Interlocked.Increment(ref runs)));
+        await App.StartAsync();
+
+        Assert.Equal(0, runs);
+        Assert.Equal(19, App.Services.GetRequiredService<IOptions<Prices>>().Value.Vat);
+        await AssertQuietAsync();
+        Assert.Equal(1, runs);
+    }
+
+    private static IServiceCollection Use(string container, WebApplicationBuilder builder)
+    {
+        if (container == "Autofac")
+            builder.Host.UseServiceProviderFactory(new AutofacServiceProviderFactory());
+        else if (container == "Lamar")
+            builder.Host.UseLamar();
+        return builder.Services;
+    }
+
+    public sealed class Prices
+    {
+        [Range(0, 100)]
+        public int Vat { get; set; }
+
+        public string? Tenant { get; set; }
+
+        public override string ToString() => $"{Tenant} {Vat}";
+    }
+}
