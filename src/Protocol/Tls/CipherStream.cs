@@ -7,8 +7,12 @@ namespace Coordination.Protocol;
 /// The stream under a <see cref="TlsStream"/>. It forwards to the network until <see cref="Detach"/>. Afterward it works in memory: reads
 /// take the bytes given to <see cref="Feed"/>, and writes collect in <see cref="Output"/>. It holds a buffer only while output is waiting.
 /// </summary>
-internal sealed class CipherStream(Stream network) : Stream, IValueTaskSource<int>
+internal sealed class CipherStream(Stream network, RecordSplitter? splitter) : Stream, IValueTaskSource<int>
 {
+    /// <summary>Guards a batch. Before <see cref="Detach"/>, another thread can dispose the stream or write in response to a read.</summary>
+    private readonly Lock _batchLock = new();
+
+    private bool _isBatching;
     private Stream? _network = network;
     private ManualResetValueTaskSourceCore<int> _source;
     private Memory<byte>? _pendingRead;
@@ -32,6 +36,10 @@ internal sealed class CipherStream(Stream network) : Stream, IValueTaskSource<in
 
     public ReadOnlySpan<byte> Output => _output.AsSpan(_outputStart, _outputEnd - _outputStart);
 
+    public int OutputLength => _outputEnd - _outputStart;
+
+    public RecordSplitter? Splitter => splitter;
+
     private Stream Network => _network ?? throw new InvalidOperationException("A detached TLS stream does not support blocking reads.");
 
     /// <summary>Disposes the network stream, and continues in memory.</summary>
@@ -44,6 +52,7 @@ internal sealed class CipherStream(Stream network) : Stream, IValueTaskSource<in
     /// <summary>Provides input, which must stay unchanged until <see cref="NeedsInput"/>.</summary>
     public void Feed(ReadOnlyMemory<byte> input)
     {
+        splitter?.CountRecords(input.Span);
         _input = input;
         if (input.IsEmpty || _pendingRead is not { } buffer)
             return;
@@ -68,14 +77,45 @@ internal sealed class CipherStream(Stream network) : Stream, IValueTaskSource<in
             MoveOutput(ArrayPool<byte>.Shared.Rent(Output.Length + count));
     }
 
-    public override int Read(Span<byte> buffer) => Network.Read(buffer);
+    /// <summary>Collects asynchronous writes to the network until <see cref="SendBatchAsync"/>.</summary>
+    public void BeginBatch(int expectedLength)
+    {
+        lock (_batchLock)
+        {
+            Reserve(expectedLength);
+            _isBatching = true;
+        }
+    }
+
+    /// <summary>Sends the collected bytes with one write.</summary>
+    public async ValueTask SendBatchAsync()
+    {
+        byte[] batch;
+        ValueTask sending;
+        lock (_batchLock)
+        {
+            (batch, int length) = (_output, _outputEnd);
+            (_output, _outputEnd, _isBatching) = ([], 0, false);
+            sending = Network.WriteAsync(batch.AsMemory(0, length));
+        }
+
+        await sending.ConfigureAwait(false);
+        ArrayPool<byte>.Shared.Return(batch);
+    }
+
+    public override int Read(Span<byte> buffer)
+    {
+        int count = Network.Read(buffer);
+        splitter?.CountRecords(buffer[..count]);
+        return count;
+    }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (_network is not null)
-            return _network.ReadAsync(buffer, cancellationToken);
+            return splitter is null || buffer.IsEmpty ? _network.ReadAsync(buffer, cancellationToken) : ReadAndCountAsync(buffer, cancellationToken);
         if (!_input.IsEmpty)
             return new(TakeInput(buffer.Span));
 
@@ -100,7 +140,7 @@ internal sealed class CipherStream(Stream network) : Stream, IValueTaskSource<in
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (_network is not null)
-            return _network.WriteAsync(buffer, cancellationToken);
+            return SendOrBatchAsync(buffer, cancellationToken);
 
         AddOutput(buffer.Span);
         return ValueTask.CompletedTask;
@@ -130,10 +170,30 @@ internal sealed class CipherStream(Stream network) : Stream, IValueTaskSource<in
         if (disposing)
         {
             _network?.Dispose();
-            TakeOutput(Output.Length);
+            lock (_batchLock)
+                TakeOutput(OutputLength);
         }
 
         base.Dispose(disposing);
+    }
+
+    private async ValueTask<int> ReadAndCountAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        int count = await Network.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        splitter?.CountRecords(buffer.Span[..count]);
+        return count;
+    }
+
+    private ValueTask SendOrBatchAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
+    {
+        lock (_batchLock)
+        {
+            if (!_isBatching)
+                return Network.WriteAsync(buffer, cancellationToken);
+
+            AddOutput(buffer.Span);
+            return ValueTask.CompletedTask;
+        }
     }
 
     private int TakeInput(Span<byte> target)

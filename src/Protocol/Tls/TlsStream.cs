@@ -10,11 +10,16 @@ namespace Coordination.Protocol;
 /// </summary>
 /// <remarks>A detached stream is not thread-safe. After any exception, it can only be disposed.</remarks>
 /// <param name="network">The stream for the handshake. This object owns it.</param>
+/// <param name="splitter">Decides where records end, on a server's connection to a client.</param>
 [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "Each result is taken once, after it has completed.")]
 [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Only completed operations are read.")]
-internal sealed class TlsStream(Stream network) : SslStream(new CipherStream(network), leaveInnerStreamOpen: false)
+internal sealed class TlsStream(Stream network, RecordSplitter? splitter = null)
+    : SslStream(new CipherStream(network, splitter), leaveInnerStreamOpen: false)
 {
-    /// <summary>Three full records. It bounds the ciphertext that waits for a peer that is not reading.</summary>
+    /// <summary>The most plain text to encrypt at once. OpenSSL keeps a buffer for the largest write until the connection closes.</summary>
+    private const int MaxRecord = 16 << 10;
+
+    /// <summary>Bounds the ciphertext that waits for a peer that is not reading.</summary>
     private const int MaxChunk = 48 << 10;
 
     /// <summary>An estimate of what encryption adds to a chunk.</summary>
@@ -63,11 +68,28 @@ internal sealed class TlsStream(Stream network) : SslStream(new CipherStream(net
         if (HasOutput)
             return Cipher.Output;
 
-        _chunk = Math.Min(plainText.Length, MaxChunk);
-        Cipher.Reserve(_chunk + ChunkOverhead);
-        Complete(WriteAsync(plainText[.._chunk]).GetAwaiter());
+        int length = plainText.Length;
+        Cipher.Reserve(EstimateChunk(length));
+        while (TryTakeRecord(ref plainText, out ReadOnlyMemory<byte> record))
+            Complete(WriteAsync(record).GetAwaiter());
+        _chunk = length - plainText.Length;
         return Cipher.Output;
     }
+
+    /// <summary>Sends on a stream that is not detached, with one write to the network for each chunk.</summary>
+    public async ValueTask SendAsync(ReadOnlyMemory<byte> plainText)
+    {
+        while (!plainText.IsEmpty)
+        {
+            Cipher.BeginBatch(EstimateChunk(plainText.Length));
+            while (TryTakeRecord(ref plainText, out ReadOnlyMemory<byte> record))
+                await WriteAsync(record).ConfigureAwait(false);
+            await Cipher.SendBatchAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc cref="RecordSplitter.CountFrame"/>
+    public void CountFrame() => Cipher.Splitter?.CountFrame();
 
     /// <summary>Records that <paramref name="count"/> bytes of the result of <see cref="Encrypt"/> were sent.</summary>
     /// <returns>The length of the chunk's plain text if all its ciphertext is now sent, and otherwise 0.</returns>
@@ -84,6 +106,23 @@ internal sealed class TlsStream(Stream network) : SslStream(new CipherStream(net
     {
         Complete(new ValueTask(ShutdownAsync()).GetAwaiter());
         return Cipher.Output;
+    }
+
+    private static int EstimateChunk(int plainLength) => Math.Min(plainLength, MaxChunk) + ChunkOverhead;
+
+    /// <returns>False if the chunk is full or no plain text remains.</returns>
+    private bool TryTakeRecord(ref ReadOnlyMemory<byte> plainText, out ReadOnlyMemory<byte> record)
+    {
+        record = default;
+        if (plainText.IsEmpty || Cipher.OutputLength >= MaxChunk)
+            return false;
+
+        int space = Math.Min(MaxRecord, MaxChunk + ChunkOverhead - Cipher.OutputLength);
+        record = plainText[..Math.Min(plainText.Length, space)];
+        if (Cipher.Splitter is { } frames)
+            record = record[..frames.TakeRecord(record.Span)];
+        plainText = plainText[record.Length..];
+        return true;
     }
 
     private static int ResultOf(ValueTaskAwaiter<int> read) => read.IsCompleted ? read.GetResult() : throw Renegotiating();

@@ -119,6 +119,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
 
         frame = _received.AsSpan(_start + sizeof(int), length);
         _start += sizeof(int) + length;
+        OnFrameTaken();
         return FrameStatus.Taken;
     }
 
@@ -127,6 +128,10 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
 
     /// <summary>Fills <paramref name="bytes"/> without consuming them. Returns false if fewer have arrived.</summary>
     public bool TryPeek(Span<byte> bytes) => _end - _start >= bytes.Length && Received[..bytes.Length].TryCopyTo(bytes);
+
+    protected virtual void OnFrameTaken()
+    {
+    }
 
     /// <summary>Returns space for a read. The buffer grows with the bytes that arrive, never with an untrusted length prefix.</summary>
     protected ArraySegment<byte> GetReceiveSpace()

@@ -85,6 +85,9 @@ internal sealed class PolledTlsConnection(
     }
 
     /// <inheritdoc/>
+    protected override void OnFrameTaken() => tls.CountFrame();
+
+    /// <inheritdoc/>
     protected override void OnClosed() => tls.Dispose();
 
     /// <summary>Decrypts every complete record, because epoll does not report input that has left the socket.</summary>

@@ -197,6 +197,9 @@ internal sealed class StreamConnection : ClientConnection
             await StreamLinger.RunAsync(_socket, _stream, cancellationToken);
     }
 
+    /// <inheritdoc/>
+    protected override void OnFrameTaken() => (_stream as TlsStream)?.CountFrame();
+
     private void End(bool isGraceful)
     {
         ReleaseReceived(isInUse: _stage == ReadStage.Filling);
@@ -268,7 +271,8 @@ internal sealed class StreamConnection : ClientConnection
         _writeLength = Math.Min(Unsent, MaxWrite);
         try
         {
-            _write = _stream.WriteAsync(UnsentBytes.AsMemory(0, _writeLength)).ConfigureAwait(false).GetAwaiter();
+            ReadOnlyMemory<byte> bytes = UnsentBytes.AsMemory(0, _writeLength);
+            _write = (_stream is TlsStream tls ? tls.SendAsync(bytes) : _stream.WriteAsync(bytes)).ConfigureAwait(false).GetAwaiter();
         }
         catch (Exception)
         {

@@ -40,7 +40,7 @@ internal sealed class ClientTlsHandshake(
     public async Task<SecuredStream> AcceptAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
         ClientHelloStream network = new(socket);
-        TlsStream tls = new(network);
+        TlsStream tls = new(network, new RecordSplitter());
         try
         {
             if (await AuthenticateAsync(network, tls, remote, stopping) && TryReadCertificate(tls, remote, out ClientCertificate? client))

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -111,6 +113,68 @@ public sealed class TlsRecordTests : IAsyncDisposable
         Assert.All(await ConnectionsAsync(), connection => Assert.Equal((polls, 0L), (connection is PolledTlsConnection, connection.HeldBytes)));
     }
 
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Client_that_sends_one_request_per_record_gets_one_response_per_record(bool polls, SslProtocols version)
+    {
+        // Enough for several writes, which end in the middle of a response.
+        const int Requests = 1000;
+        await OpenSessionAsync(polls, version);
+        await _tls.WriteAsync(RequestsOf(1, OpCode.Create, new CreateRequest("/large", new byte[40_000], Acl.Open, CreateMode.Persistent)), Cancellation);
+        for (int i = 1; i < Requests; i++)
+            await _tls.WriteAsync(RequestsOf(1, OpCode.GetData, new GetDataRequest(i % 400 == 0 ? "/large" : "/", false)), Cancellation);
+
+        Assert.Equal(0, await CountHiddenResponsesAsync(Requests));
+    }
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task Client_that_sends_many_requests_per_record_gets_many_responses_per_record(bool polls, SslProtocols version)
+    {
+        await OpenSessionAsync(polls, version);
+        await _tls.WriteAsync(RequestsOf(100, OpCode.GetData, new GetDataRequest("/", false)), Cancellation);
+
+        Assert.InRange(await CountHiddenResponsesAsync(100), 80, 99);
+    }
+
+    private static byte[] RequestsOf<TRequest>(int count, OpCode operation, TRequest request)
+        where TRequest : IJuteRecord<TRequest>
+    {
+        using FrameBuffer frames = new();
+        for (int i = 0; i < count; i++)
+            RawClient.WriteFrame(frames, xid: 1, operation, request);
+        return frames.WrittenSpan.ToArray();
+    }
+
+    private async Task OpenSessionAsync(bool polls, SslProtocols version)
+    {
+        await EstablishAsync(polls, version);
+        using FrameBuffer frame = new();
+        int mark = frame.BeginFrame();
+        JuteWriter writer = new(frame);
+        writer.Write(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
+        writer.Flush();
+        frame.EndFrame(mark);
+        await _tls.WriteAsync(frame.WrittenMemory, Cancellation);
+        await CountHiddenResponsesAsync(1);
+    }
+
+    /// <summary>Reads responses, and counts those that start within an earlier one's record, where polling the socket misses them.</summary>
+    private async Task<int> CountHiddenResponsesAsync(int responses)
+    {
+        int hidden = 0;
+        var length = new byte[sizeof(int)];
+        for (int i = 0; i < responses; i++)
+        {
+            int before = _network.Records;
+            await _tls.ReadExactlyAsync(length, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
+            hidden += _network.Records == before ? 1 : 0;
+            await _tls.ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(length)], Cancellation);
+        }
+
+        return hidden;
+    }
+
     private async Task ConnectAsync(bool polls, SslProtocols version)
     {
         PlatformFeatures.RequireTlsServer(version);
@@ -140,24 +204,51 @@ public sealed class TlsRecordTests : IAsyncDisposable
         return await reader.ReadToEndAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
     }
 
-    /// <summary>Holds written bytes back until the next read, or until the test takes them.</summary>
+    /// <summary>Holds written bytes back until the next read, or until the test takes them. Never reads beyond a record.</summary>
     private sealed class HeldStream(Socket socket) : NetworkStream(socket)
     {
-        private byte[] _held = [];
+        private readonly ArrayBufferWriter<byte> _held = new();
+        private ReadOnlyMemory<byte> _record;
 
-        public byte[] TakeHeld() => Interlocked.Exchange(ref _held, []);
+        public int Records { get; private set; }
+
+        public byte[] TakeHeld()
+        {
+            byte[] held = _held.WrittenSpan.ToArray();
+            _held.Clear();
+            return held;
+        }
 
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            _held = [.. _held, .. buffer.Span];
+            _held.Write(buffer.Span);
             return ValueTask.CompletedTask;
         }
 
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            if (_held.Length > 0)
+            if (_held.WrittenCount > 0)
                 await base.WriteAsync(TakeHeld(), cancellationToken);
-            return await base.ReadAsync(buffer, cancellationToken);
+            if (_record.IsEmpty)
+                _record = await ReadRecordAsync(cancellationToken);
+
+            int count = Math.Min(buffer.Length, _record.Length);
+            _record[..count].CopyTo(buffer);
+            _record = _record[count..];
+            return count;
+        }
+
+        private async Task<byte[]> ReadRecordAsync(CancellationToken cancellationToken)
+        {
+            await using NetworkStream input = new(Socket);
+            var header = new byte[5];
+            if (await input.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, cancellationToken) == 0)
+                return [];
+
+            var body = new byte[BinaryPrimitives.ReadUInt16BigEndian(header.AsSpan(3))];
+            await input.ReadExactlyAsync(body, cancellationToken);
+            Records++;
+            return [.. header, .. body];
         }
     }
 }
