@@ -60,7 +60,7 @@ bench() {
 
 # The classes that need both a server and the recipes.
 beside=()
-for class in MixedClientTests SharedRecipeTests IncompatiblePairsTests DoubleBarrierKillTests ServerRestartTests CuratorTests KazooLockTests; do
+for class in MixedClientTests SharedRecipeTests IncompatiblePairsTests DoubleBarrierKillTests ServerRestartTests CuratorTests+{Embedded,Apache,Secured} KazooLockTests; do
     beside+=(--filter-not-class "*.$class")
 done
 

@@ -100,6 +100,7 @@ public static class Peers
     public static string CuratorClassPath => string.Join(
         ':',
         ZooKeeperClassPath,
+        NettyClassPath,
         $"{Jars}/curator-recipes.jar",
         $"{Jars}/curator-framework.jar",
         $"{Jars}/curator-client.jar",

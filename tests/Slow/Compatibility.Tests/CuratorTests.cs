@@ -7,26 +7,21 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>Curator and Coordination's recipes interoperate in both directions, on Apache's server and on Coordination's.</summary>
-[Trait("Category", "Gate")]
-public sealed class CuratorTests
+public abstract class CuratorTests(PeerServerKind kind)
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_Curator_mutex_and_a_Coordination_lock_exclude_each_other(bool apache)
+    [Fact]
+    public async Task A_Curator_mutex_and_a_Coordination_lock_exclude_each_other()
     {
         Peers.Require(Peer.Curator);
-        await using PeerServer server = await PeerServer.StartAsync(apache);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
         await Exclusion.IsMutualAsync(server, "/locks/shared", () => Curator(server, "lock", "/locks/shared"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Curator_and_Coordination_leader_latches_take_part_in_the_same_election(bool apache)
+    [Fact]
+    public async Task Curator_and_Coordination_leader_latches_take_part_in_the_same_election()
     {
         Peers.Require(Peer.Curator);
-        await using PeerServer server = await PeerServer.StartAsync(apache);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
         await using ILeaderLatch coordination = server.Client.CreateLeaderLatch("/leaders/shared", "dotnet");
         LeaderTerm first = await coordination.WaitForLeadershipAsync();
         await using RunningProcess java = Curator(server, "latch", "/leaders/shared", "java");
@@ -46,13 +41,11 @@ public sealed class CuratorTests
         Assert.True(await term.ConfirmAsync());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Curator_and_Coordination_discover_each_others_service_instances(bool apache)
+    [Fact]
+    public async Task Curator_and_Coordination_discover_each_others_service_instances()
     {
         Peers.Require(Peer.Curator);
-        await using PeerServer server = await PeerServer.StartAsync(apache);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
         IServiceDirectory directory = server.Client.CreateServiceDirectory();
         await using IServiceRegistration coordination = server.Client.RegisterService(new()
         {
@@ -84,7 +77,7 @@ public sealed class CuratorTests
     public async Task Curator_and_Coordination_receive_each_others_lock_revocation_requests()
     {
         Peers.Require(Peer.Curator);
-        await using PeerServer server = await PeerServer.StartAsync(apache: false);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
         IDistributedLock coordination = server.Client.CreateLock("/locks/shared");
         await using RunningProcess java = Java(server, "CuratorRevocation", "/locks/shared");
         await Exclusion.ExpectLineAsync(java, "acquired");
@@ -108,5 +101,14 @@ public sealed class CuratorTests
         [
             "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
             .. JavaProgram.Arguments(program, Peers.CuratorClassPath), server.ConnectionString, .. arguments,
-        ]);
+        ],
+        server.PeerOptions);
+
+    [Trait("Category", "Gate")]
+    public sealed class Embedded() : CuratorTests(PeerServerKind.Embedded);
+
+    [Trait("Category", "Gate")]
+    public sealed class Apache() : CuratorTests(PeerServerKind.Apache);
+
+    public sealed class Secured() : CuratorTests(PeerServerKind.SecuredApplication);
 }

@@ -13,19 +13,21 @@ public sealed class KazooLockTests
     private const string Path = "/locks/shared";
 
     [Theory]
-    [InlineData("curator-lock", ContenderNaming.Curator, false)]
-    [InlineData("curator-lock", ContenderNaming.Curator, true)]
-    [InlineData("curator-read", ContenderNaming.Curator, false)]
-    [InlineData("curator-write", ContenderNaming.Curator, false)]
-    [InlineData("lock", ContenderNaming.Kazoo, false)]
-    [InlineData("read", ContenderNaming.Kazoo, false)]
-    [InlineData("write", ContenderNaming.Kazoo, false)]
-    [InlineData("patient-lock", ContenderNaming.CuratorHonouringKazoo, false)]
+    [InlineData("curator-lock", ContenderNaming.Curator, PeerServerKind.Embedded)]
+    [InlineData("curator-lock", ContenderNaming.Curator, PeerServerKind.Apache)]
+    [InlineData("curator-lock", ContenderNaming.Curator, PeerServerKind.SecuredApplication)]
+    [InlineData("write", ContenderNaming.Kazoo, PeerServerKind.SecuredApplication)]
+    [InlineData("curator-read", ContenderNaming.Curator, PeerServerKind.Embedded)]
+    [InlineData("curator-write", ContenderNaming.Curator, PeerServerKind.Embedded)]
+    [InlineData("lock", ContenderNaming.Kazoo, PeerServerKind.Embedded)]
+    [InlineData("read", ContenderNaming.Kazoo, PeerServerKind.Embedded)]
+    [InlineData("write", ContenderNaming.Kazoo, PeerServerKind.Embedded)]
+    [InlineData("patient-lock", ContenderNaming.CuratorHonouringKazoo, PeerServerKind.Embedded)]
     public async Task Kazoo_and_Coordination_locks_with_the_same_znode_naming_exclude_each_other(
-        string kind, ContenderNaming naming, bool apache)
+        string kind, ContenderNaming naming, PeerServerKind serverKind)
     {
         Peers.Require(Peer.Kazoo);
-        await using PeerServer server = await PeerServer.StartAsync(apache);
+        await using PeerServer server = await PeerServer.StartAsync(serverKind);
         LockOptions options = new() { Naming = naming };
         IDistributedLock exclusive = server.Client.CreateLock(Path, options);
         IDistributedReaderWriterLock shared = server.Client.CreateReaderWriterLock(Path, options);
@@ -54,5 +56,7 @@ public sealed class KazooLockTests
     }
 
     private static RunningProcess Kazoo(PeerServer server, string kind) => RunningProcess.Start(
-        Peers.Python, [System.IO.Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_lock.py"), server.ConnectionString, Path, kind]);
+        Peers.Python,
+        [System.IO.Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_lock.py"), server.ConnectionString, Path, kind],
+        server.PeerOptions);
 }

@@ -8,24 +8,26 @@ namespace Coordination.Compatibility.Tests;
 public sealed class StockClientTests
 {
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_operations_and_recipes_of_unmodified_kazoo_work_with_the_server(bool own)
+    [InlineData(PeerServerKind.Program)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.Secured)]
+    public async Task The_operations_and_recipes_of_unmodified_kazoo_work_with_the_server(PeerServerKind kind)
     {
         Peers.Require(Peer.Kazoo);
-        await using ServerProcess server = await StartAsync(own);
-        ProcessResult result = await ProcessRunner.RunAsync(Peers.Python, [Script("kazoo_session.py"), server.ConnectionString], new ProcessOptions(), Cancellation);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
+        ProcessResult result = await ProcessRunner.RunAsync(Peers.Python, [Script("kazoo_session.py"), server.ConnectionString], server.PeerOptions, Cancellation);
         Assert.True(result.ExitCode == 0, result.Everything);
         Assert.EndsWith("done\n", result.Output, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Unmodified_Apache_zkCli_works_with_the_server(bool own)
+    [InlineData(PeerServerKind.Program)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.Secured)]
+    public async Task Unmodified_Apache_zkCli_works_with_the_server(PeerServerKind kind)
     {
         Peers.Require(Peer.ZkCli);
-        await using ServerProcess server = await StartAsync(own);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
         string output = await ShellAsync(
             server,
             "create /shell root",
@@ -66,12 +68,12 @@ public sealed class StockClientTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_unmodified_shell_of_the_ZooKeeper_C_client_works_with_the_server(bool own)
+    [InlineData(PeerServerKind.Program)]
+    [InlineData(PeerServerKind.Apache)]
+    public async Task The_unmodified_shell_of_the_ZooKeeper_C_client_works_with_the_server(PeerServerKind kind)
     {
         Peers.Require(Peer.CClient);
-        await using ServerProcess server = await StartAsync(own);
+        await using PeerServer server = await PeerServer.StartAsync(kind);
         await using RunningProcess shell = RunningProcess.Start(Peers.CClient, [server.ConnectionString]);
 
         // This shell prints results from callbacks, so each command is sent only after the previous result.
@@ -96,19 +98,15 @@ public sealed class StockClientTests
             await shell.WaitForTextAsync(response, Hang.Limit, Cancellation);
     }
 
-    internal static async Task<string> ShellAsync(ServerProcess server, params string[] commands)
+    internal static async Task<string> ShellAsync(PeerServer server, params string[] commands)
     {
         ProcessResult result = await ProcessRunner.RunAsync(
             Peers.ZkCli,
             ["-server", server.ConnectionString],
-            new ProcessOptions { Input = string.Join('\n', commands) + "\nquit\n" },
+            server.PeerOptions with { Input = string.Join('\n', commands) + "\nquit\n" },
             Cancellation);
         return $"{result.Output}{result.Error}";
     }
-
-    private static async Task<ServerProcess> StartAsync(bool own) => own
-        ? await CoordinationProcess.StartAsync(cancellationToken: Cancellation)
-        : await ApacheServer.StartAsync(cancellationToken: Cancellation);
 
     private static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "Clients", name);
 }

@@ -1,6 +1,7 @@
 """Contends for a Coordination lock with a kazoo lock. Usage: kazoo_lock.py <servers> <path> <kind>."""
 import sys
 
+import security
 from kazoo.client import KazooClient
 from kazoo.recipe.lock import Lock, ReadLock, WriteLock
 
@@ -36,7 +37,7 @@ def tell(line):
     print("> " + line, flush=True)
 
 
-client = KazooClient(hosts=sys.argv[1])
+client = KazooClient(hosts=sys.argv[1], **security.tls)
 client.start()
 lock = KINDS[sys.argv[3]](client, sys.argv[2], "kazoo")
 at_once = lock.acquire(blocking=False)

@@ -3,6 +3,7 @@ a number and a command. When the command completes, its result is printed with t
 import sys
 import threading
 
+import security
 from kazoo.client import KazooClient
 from kazoo.recipe.lock import Lock
 
@@ -84,7 +85,7 @@ def answer(number, command, path, *words):
         tell("%s %r" % (number, error))
 
 
-client = KazooClient(hosts=sys.argv[1], timeout=float(sys.argv[2]))
+client = KazooClient(hosts=sys.argv[1], timeout=float(sys.argv[2]), **security.tls)
 client.start()
 tell("ready")
 for line in iter(sys.stdin.readline, ""):

@@ -1,14 +1,15 @@
 """Tests kazoo's operations and recipes against the server on the command line. Each step prints its name when it passes."""
 
 import logging
-import socket
 import sys
 import threading
 import time
 
+import security
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import (BadVersionError, NoAuthError, NodeExistsError, NoNodeError, NotEmptyError, RolledBackError,
                               RuntimeInconsistency, NoChildrenForEphemeralsError)
+from kazoo.protocol.serialization import Ping
 from kazoo.recipe.election import Election
 from kazoo.recipe.lock import Lock
 from kazoo.security import make_digest_acl
@@ -18,7 +19,7 @@ address = sys.argv[1]
 
 
 def connect(timeout=20.0):
-    client = KazooClient(hosts=address, timeout=timeout)
+    client = KazooClient(hosts=address, timeout=timeout, **security.tls)
     client.start(timeout=20)
     return client
 
@@ -95,6 +96,25 @@ def watches(client):
     passed("watches")
 
 
+def messages_that_arrive_together():
+    """A message that kazoo overlooks waits for the next ping, so this client must never need one."""
+    client = connect(timeout=40.0)
+    pings = []
+    submit = client._connection._submit
+    client._connection._submit = lambda request, *rest: (pings.append(request.type == Ping.type), submit(request, *rest))
+    client.create("/k/together", b"")
+    for size in (1, 1000, 40000):
+        client.get("/k/together", watch=lambda event: None)
+        client.set("/k/together", b"x" * size)
+        assert not any(pings), "a write waited for a ping"
+        for read in [client.get_async("/k/together") for _ in range(100)]:
+            assert len(read.get()[0]) == size
+            assert not any(pings), "a read waited for a ping"
+    client.stop()
+    client.close()
+    passed("messages that arrive together")
+
+
 def transactions(client):
     transaction = client.transaction()
     transaction.create("/k/t", b"1")
@@ -132,7 +152,7 @@ def access(client):
 def session_loss():
     states = []
     lost = threading.Event()
-    client = KazooClient(hosts=address, timeout=10.0, connection_retry=dict(max_tries=-1, delay=0.5))
+    client = KazooClient(hosts=address, timeout=10.0, connection_retry=dict(max_tries=-1, delay=0.5), **security.tls)
 
     def listen(state):
         states.append(state)
@@ -147,7 +167,7 @@ def session_loss():
     # A second client takes over the session with its ID and password, and closes it. The first client reconnects after half a
     # second. On a busy machine it can regain the session before the close, so the takeover is retried.
     for attempt in range(10):
-        thief = KazooClient(hosts=address, timeout=10.0, client_id=(session, password))
+        thief = KazooClient(hosts=address, timeout=10.0, client_id=(session, password), **security.tls)
         thief.start(timeout=20)
         assert attempt > 0 or thief.client_id[0] == session
         thief.stop()
@@ -168,7 +188,7 @@ def session_loss():
 def expiry(client):
     """An idle session expires and its ephemerals are deleted, but not before its timeout."""
     import struct
-    with socket.create_connection(tuple(address.split(":"))) as silent:
+    with security.open_socket(address) as silent:
         silent.sendall(struct.pack(">iiqiqi", 44, 0, 0, 2000, 0, 16) + b"\0" * 16)
         answer = b""
         while len(answer) < 40:
@@ -220,6 +240,7 @@ def recipes(client):
 main = connect()
 tree(main)
 ephemerals_and_sequences(main)
+messages_that_arrive_together()
 watches(main)
 transactions(main)
 access(main)

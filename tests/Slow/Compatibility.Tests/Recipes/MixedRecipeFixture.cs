@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Server;
 using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
@@ -7,31 +6,23 @@ namespace Coordination.Compatibility.Tests;
 /// <summary>An Apache or Coordination server, a Coordination client, and the Curator or kazoo processes (peers) that a test uses.</summary>
 internal sealed class MixedRecipeFixture : IAsyncDisposable
 {
-    private readonly IAsyncDisposable _server;
+    private readonly PeerServer _server;
     private readonly List<RecipePeer> _peers = [];
 
-    private readonly string _connectionString;
+    private MixedRecipeFixture(PeerServer server) => _server = server;
 
-    private MixedRecipeFixture(IAsyncDisposable server, string connectionString)
-    {
-        (_server, _connectionString) = (server, connectionString);
-        Client = CoordinationClient.Create(connectionString);
-    }
+    public CoordinationClient Client => _server.Client;
 
-    public CoordinationClient Client { get; }
+    public static Task<MixedRecipeFixture> SetAsync(bool apache, params Peer[] peers) =>
+        SetAsync(apache ? PeerServerKind.Apache : PeerServerKind.Embedded, peers);
 
     /// <summary>Starts the server, the client and the peers. The test is skipped if a peer is not installed.</summary>
-    public static async Task<MixedRecipeFixture> SetAsync(bool apache, params Peer[] peers)
+    public static async Task<MixedRecipeFixture> SetAsync(PeerServerKind kind, params Peer[] peers)
     {
         foreach (Peer peer in peers)
             Peers.Require(peer);
-        if (apache)
-            Peers.Require(Peer.Apache);
 
-        (IAsyncDisposable server, string connectionString) = apache
-            ? Described(await ApacheServer.StartAsync())
-            : Described(await EmbeddedServer.StartAsync());
-        var fixture = new MixedRecipeFixture(server, connectionString);
+        var fixture = new MixedRecipeFixture(await PeerServer.StartAsync(kind));
         foreach (Peer peer in peers)
         {
             fixture._peers.Add(await fixture.StartAsync(peer));
@@ -40,7 +31,7 @@ internal sealed class MixedRecipeFixture : IAsyncDisposable
         return fixture;
     }
 
-    public FaultProxy StartProxy() => FaultProxy.Start(_connectionString);
+    public FaultProxy StartProxy() => FaultProxy.Start(_server.ConnectionString);
 
     /// <summary>Starts another peer, which connects through a proxy.</summary>
     public async Task<RecipePeer> AddAsync(Peer peer, FaultProxy proxy)
@@ -60,7 +51,7 @@ internal sealed class MixedRecipeFixture : IAsyncDisposable
     public async Task ReplaceAsync(int index, Peer peer)
     {
         long session = await _peers[index].KillAsync();
-        if (_server is EmbeddedServer embedded)
+        if (_server.Embedded is { } embedded)
             await embedded.ExpireSessionAsync(session);
         await _peers[index].DisposeAsync();
         _peers[index] = await StartAsync(peer);
@@ -70,16 +61,12 @@ internal sealed class MixedRecipeFixture : IAsyncDisposable
     {
         foreach (RecipePeer peer in _peers)
             await peer.DisposeAsync();
-        await Client.DisposeAsync();
         await _server.DisposeAsync();
     }
 
-    private Task<RecipePeer> StartAsync(Peer peer) => StartAsync(peer, _connectionString);
+    private Task<RecipePeer> StartAsync(Peer peer) => StartAsync(peer, _server.ConnectionString);
 
-    private static Task<RecipePeer> StartAsync(Peer peer, string connectionString) =>
-        peer == Peer.Curator ? RecipePeer.StartCuratorAsync(connectionString) : RecipePeer.StartKazooAsync(connectionString);
-
-    private static (IAsyncDisposable Server, string ConnectionString) Described(ApacheServer server) => (server, server.ConnectionString);
-
-    private static (IAsyncDisposable Server, string ConnectionString) Described(EmbeddedServer server) => (server, server.ConnectionString);
+    private Task<RecipePeer> StartAsync(Peer peer, string connectionString) => peer == Peer.Curator
+        ? RecipePeer.StartCuratorAsync(connectionString, options: _server.PeerOptions)
+        : RecipePeer.StartKazooAsync(connectionString, options: _server.PeerOptions);
 }

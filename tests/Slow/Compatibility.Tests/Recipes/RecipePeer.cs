@@ -12,7 +12,8 @@ internal sealed class RecipePeer : IAsyncDisposable
     private RecipePeer(RunningProcess process) => _process = process;
 
     /// <summary>Starts a Curator peer and waits until it is connected. The session timeout is in seconds.</summary>
-    public static Task<RecipePeer> StartCuratorAsync(string connectionString, int sessionTimeout = 10) => StartAsync(
+    public static Task<RecipePeer> StartCuratorAsync(string connectionString, int sessionTimeout = 10, ProcessOptions? options = null) => StartAsync(
+        options,
         Peers.Java,
         [
             "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
@@ -20,7 +21,8 @@ internal sealed class RecipePeer : IAsyncDisposable
         ]);
 
     /// <summary>Starts a kazoo peer and waits until it is connected. The session timeout is in seconds.</summary>
-    public static Task<RecipePeer> StartKazooAsync(string connectionString, int sessionTimeout = 10) => StartAsync(
+    public static Task<RecipePeer> StartKazooAsync(string connectionString, int sessionTimeout = 10, ProcessOptions? options = null) => StartAsync(
+        options,
         Peers.Python, Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_recipes.py"), connectionString, $"{sessionTimeout}");
 
     /// <summary>Sends a command with its arguments, and returns the peer's response.</summary>
@@ -48,9 +50,9 @@ internal sealed class RecipePeer : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    private static async Task<RecipePeer> StartAsync(string program, params string[] arguments)
+    private static async Task<RecipePeer> StartAsync(ProcessOptions? options, string program, params string[] arguments)
     {
-        var peer = new RecipePeer(RunningProcess.Start(program, arguments));
+        var peer = new RecipePeer(RunningProcess.Start(program, arguments, options));
         await peer.ExpectLineAsync("> ready");
         return peer;
     }

@@ -18,11 +18,12 @@ public sealed class SharedRecipeTests
     private IBarrierStay? _stay;
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_counter_shared_with_Curator_and_kazoo_loses_no_increment(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task A_counter_shared_with_Curator_and_kazoo_loses_no_increment(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator, Peer.Kazoo);
         await using ISharedValue<int> count = fixture.Client.CreateSharedCount("/count");
         IDistributedCounter counter = fixture.Client.CreateCounter("/count", CounterLayout.Int32);
         await count.SetAsync(1000);
@@ -41,11 +42,12 @@ public sealed class SharedRecipeTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_atomic_long_and_shared_value_recipes_interoperate_with_Curator(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task The_atomic_long_and_shared_value_recipes_interoperate_with_Curator(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator);
         IDistributedCounter counter = fixture.Client.CreateCounter("/long");
         Task<string> java = fixture[0].SendCommandAsync($"long-add /long {Each}");
         for (int i = 0; i < Each; i++)
@@ -67,11 +69,12 @@ public sealed class SharedRecipeTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_barrier_blocks_Curator_kazoo_and_Coordination_clients_and_any_of_them_can_open_it(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task A_barrier_blocks_Curator_kazoo_and_Coordination_clients_and_any_of_them_can_open_it(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator, Peer.Kazoo);
         IDistributedBarrier gate = fixture.Client.CreateBarrier("/gate");
 
         Assert.True(await gate.CloseAsync());
@@ -95,11 +98,12 @@ public sealed class SharedRecipeTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Clients_in_three_languages_enter_and_leave_a_double_barrier_together(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task Clients_in_three_languages_enter_and_leave_a_double_barrier_together(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator, Peer.Kazoo);
         IDistributedDoubleBarrier meeting = fixture.Client.CreateDoubleBarrier("/meeting", 3);
         for (int last = 0; last < 3; last++)
         {
@@ -132,11 +136,12 @@ public sealed class SharedRecipeTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Curator_and_Coordination_members_form_one_group(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task Curator_and_Coordination_members_form_one_group(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator);
         IGroup group = fixture.Client.CreateGroup("/group");
         IPersistentNode coordination = group.Join("dotnet", "8080"u8.ToArray());
         await coordination.WaitUntilPresentAsync();
@@ -158,11 +163,12 @@ public sealed class SharedRecipeTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Curator_and_Coordination_can_each_acquire_multiple_leases_from_the_same_semaphore(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task Curator_and_Coordination_can_each_acquire_multiple_leases_from_the_same_semaphore(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator);
         IDistributedSemaphore semaphore = fixture.Client.CreateSemaphore("/leases", 3);
 
         Assert.Equal("2", await fixture[0].SendCommandAsync("leases-take /leases 3 2 60000"));
@@ -200,11 +206,12 @@ public sealed class SharedRecipeTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Queue_items_pass_between_Curator_and_Coordination_in_both_directions(bool apache)
+    [InlineData(PeerServerKind.Embedded)]
+    [InlineData(PeerServerKind.Apache)]
+    [InlineData(PeerServerKind.SecuredApplication)]
+    public async Task Queue_items_pass_between_Curator_and_Coordination_in_both_directions(PeerServerKind server)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(server, Peer.Curator);
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         string[] puts =
         [
