@@ -25,6 +25,11 @@ internal static class HostedContent
             .AddConfiguration("/settings")
             .AddCacheInvalidation("/cache")
             .AddScheduledJob("report", "0 2 1 7 *", static (_, _) => Task.CompletedTask)
+            .AddScheduledJob("export", "@manual", static (_, _) => throw new IOException("The share is offline."), static options =>
+            {
+                options.MaxRetries = 3;
+                options.RetryDelay = TimeSpan.FromHours(1);
+            })
             .AddScheduledJob("cleanup", TimeSpan.FromDays(366), static (_, _) => throw new IOException("The disk is full."));
         IHost host = builder.Build();
         await host.StartAsync();
@@ -34,7 +39,7 @@ internal static class HostedContent
         await cache.RemoveByTagAsync("products");
 
         var jobs = new ScheduledJobManager(client);
-        foreach (string name in (string[])["report", "cleanup"])
+        foreach (string name in (string[])["report", "export", "cleanup"])
         {
             await WaitAsync(async () => await jobs.GetAsync(name) is { Instances: 1 });
             await jobs.TriggerAsync(name);

@@ -20,4 +20,5 @@ await fixtures.WriteEnsembleAsync();
 await fixtures.WriteEmbeddedEnsembleAsync();
 await fixtures.WriteRepairAsync();
 await new ToolFiles(Path.Combine(output, "init")).WriteEnsembleAsync();
+await new ToolFiles(Path.Combine(output, "secured")).WriteApplicationsAsync();
 return 0;

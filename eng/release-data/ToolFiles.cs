@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Coordination.Server;
 using Coordination.Server.Tests.Releases;
 
 namespace Coordination.ReleaseData;
@@ -32,6 +33,40 @@ internal sealed class ToolFiles(string directory)
         Directory.CreateDirectory(directory);
         await RunAsync("init .");
         await Fixtures.HideDirectoryAsync(directory, "*");
+    }
+
+    /// <summary>Records a server's data and the folder of <c>init</c>, with two applications, a person and a revoked certificate.</summary>
+    public async Task WriteApplicationsAsync()
+    {
+        Directory.CreateDirectory(directory);
+        await RunAsync("init");
+        string folder = Path.Combine(directory, "ensemble");
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new()
+        {
+            DataDirectory = Path.Combine(directory, "data"),
+            Configure = options =>
+            {
+                options.LogPreallocation = 4096;
+                options.EnforceQuota = true;
+                options.Tls.Port = 0;
+                options.Tls.KeyStore.Location = Path.Combine(folder, "member-1/member.pem");
+                options.Tls.TrustStore.Location = Path.Combine(folder, "member-1/clients-ca.pem");
+                options.Security.SuperSubject = "CN=admin";
+                options.Security.InheritAcls = true;
+            },
+        });
+
+        await AdministerAsync("app add orders --service checkout --max-znodes 1000");
+        await AdministerAsync("app add billing");
+        await AdministerAsync("config set Vat 19 --app orders");
+        await AdministerAsync("cert issue ann --read-only");
+        File.Copy(Path.Combine(folder, "apps/orders/orders.pem"), Path.Combine(directory, "revoked.pem"));
+        await AdministerAsync("cert renew orders");
+        await AdministerAsync("cert revoke orders --previous --yes");
+        await server.KillAsync();
+        await Fixtures.HideDirectoryAsync(folder, "*");
+
+        Task AdministerAsync(string command) => RunAsync($"{command} --context ensemble/context.json --server 127.0.0.1:{server.SecurePort}");
     }
 
     private async Task RunAsync(string arguments)

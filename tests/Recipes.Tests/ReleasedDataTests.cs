@@ -23,6 +23,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     public static TheoryData<string> ReleasesWithJobsAndHistory => [.. ReleasedFiles.Since("0.2.0")];
 
+    public static TheoryData<string> ReleasesWithJobAttempts => [.. ReleasedFiles.Since("0.3.0")];
+
     public async ValueTask DisposeAsync()
     {
         if (_client is not null)
@@ -213,6 +215,20 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(client, new CoordinationConfigurationSource { Root = "/settings" });
 
         Assert.Equal(RolloutState.Applied, Assert.Single(await rollout.WaitAsync(Hang.Limit)).State);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithJobAttempts))]
+    public async Task A_job_retry_from_an_earlier_release_still_waits_and_can_be_canceled(string release)
+    {
+        var jobs = new ScheduledJobManager(await OpenAsync(release));
+
+        ScheduledJobStatus export = (await jobs.GetAsync("export"))!;
+
+        ScheduledJobPendingRun retry = Assert.Single(export.PendingRuns);
+        Assert.Equal((Assert.Single(export.Runs).ScheduledTime, 2), (retry.ScheduledTime, retry.Attempt));
+        Assert.True(retry.RetryTime > retry.ScheduledTime);
+        Assert.Empty((await jobs.CancelAsync("export")).PendingRuns);
     }
 
     private void AssertConfiguration(string? fallbackFile)

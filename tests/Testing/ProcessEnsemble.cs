@@ -16,6 +16,9 @@ public enum MemberKind
     /// <summary>The Coordination server of release 0.1.1. Only the full suite builds it.</summary>
     SecondRelease,
 
+    /// <summary>The Coordination server of release 0.2.0. Only the full suite builds it.</summary>
+    ThirdRelease,
+
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

@@ -23,12 +23,13 @@ internal sealed class SecuredServer(TestTool tool, EmbeddedServer server) : IAsy
         ConnectTimeout = $"{Hang.Limit.TotalSeconds}s",
     };
 
-    public static async Task<SecuredServer> StartAsync(bool inheritsAcls = true)
+    public static async Task<SecuredServer> StartAsync(bool inheritsAcls = true, string? dataDirectory = null)
     {
         var tool = new TestTool();
         await tool.SucceedAsync("init");
         EmbeddedServer server = await EmbeddedServer.StartAsync(new()
         {
+            DataDirectory = dataDirectory,
             TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow),
             Configure = options =>
             {

@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
 
@@ -7,6 +8,25 @@ namespace Coordination.Integrations.Tests;
 public sealed class ReleasedCacheTests
 {
     public static TheoryData<string> Releases => [.. ReleasedFiles.Since("0.2.0")];
+
+    public static TheoryData<string> ReleasesWithBucketRecords => [.. ReleasedFiles.Since("0.3.0")];
+
+    /// <summary>An unreadable record would get a new floor, and a changed hash would add a line.</summary>
+    [Theory]
+    [MemberData(nameof(ReleasesWithBucketRecords))]
+    public async Task Repeating_a_removal_of_an_earlier_release_writes_the_same_bucket_record(string release)
+    {
+        using TempDirectory copy = ReleasedFiles.Copy(release, "standalone");
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = copy.Path });
+        await using var instance = new CacheInstance(server.ConnectionString);
+        await instance.WaitUntilCachingAsync();
+        Znode recorded = Assert.IsType<Znode>(await instance.Client.TryGetAsync("/cache/tag-138"));
+
+        await instance.Cache.RemoveByTagAsync("products");
+
+        Znode written = Assert.IsType<Znode>(await instance.Client.TryGetAsync("/cache/tag-138"));
+        Assert.Equal((recorded.ReadText(), recorded.Stat.Version + 1), (written.ReadText(), written.Stat.Version));
+    }
 
     [Theory]
     [MemberData(nameof(Releases))]

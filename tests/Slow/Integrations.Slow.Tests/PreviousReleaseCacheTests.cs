@@ -10,21 +10,22 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Integrations.Slow.Tests;
 
-/// <summary>Runs the cache of 0.2.0, which eng/build-release.sh builds, beside the current one.</summary>
+/// <summary>Runs the cache of an earlier release, which eng/build-release.sh builds, beside the current one.</summary>
 public sealed class PreviousReleaseCacheTests
 {
-    private static readonly ReleaseContext Release = new();
+    private static readonly Dictionary<string, ReleaseContext> Releases =
+        ReleasedFiles.Since("0.2.0").ToDictionary(static version => version, static version => new ReleaseContext(version), StringComparer.Ordinal);
 
-    public static MatrixTheoryData<string, bool> Changes => new(["key", "tag", "*", "set"], [true, false]);
+    public static MatrixTheoryData<string, string, bool> Changes => new(Releases.Keys, ["key", "tag", "*", "set"], [true, false]);
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public async Task Each_version_sees_the_changes_of_the_other(string by, bool releasedStarts)
+    public async Task Each_version_sees_the_changes_of_the_other(string version, string by, bool releasedStarts)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         var shared = new SecondLevel();
-        await using ServiceProvider first = Start(releasedStarts ? Release : AssemblyLoadContext.Default, server, shared);
-        await using ServiceProvider second = Start(releasedStarts ? AssemblyLoadContext.Default : Release, server, shared);
+        await using ServiceProvider first = Start(releasedStarts ? Releases[version] : AssemblyLoadContext.Default, server, shared);
+        await using ServiceProvider second = Start(releasedStarts ? AssemblyLoadContext.Default : Releases[version], server, shared);
         (HybridCache writer, HybridCache reader) = (first.GetRequiredService<HybridCache>(), second.GetRequiredService<HybridCache>());
         Assert.NotEqual(writer.GetType(), reader.GetType());
 
@@ -63,15 +64,15 @@ public sealed class PreviousReleaseCacheTests
     /// <summary>HybridCache ignores a second level whose type is exactly MemoryDistributedCache.</summary>
     private sealed class SecondLevel() : MemoryDistributedCache(Options.Create(new MemoryDistributedCacheOptions()));
 
-    private sealed class ReleaseContext : AssemblyLoadContext
+    private sealed class ReleaseContext(string version) : AssemblyLoadContext
     {
         protected override Assembly? Load(AssemblyName assemblyName)
         {
             if (!assemblyName.Name!.StartsWith("Coordination.", StringComparison.Ordinal))
                 return null;
 
-            string folder = RepositoryRoot.Combine("artifacts", "release", "0.2.0", "Caching");
-            Assert.True(Directory.Exists(folder), $"{folder} does not exist. Run eng/build-release.sh 0.2.0 Caching.");
+            string folder = RepositoryRoot.Combine("artifacts", "release", version, "Caching");
+            Assert.True(Directory.Exists(folder), $"{folder} does not exist. Run eng/build-release.sh {version} Caching.");
             return LoadFromAssemblyPath(Path.Combine(folder, $"{assemblyName.Name}.dll"));
         }
     }

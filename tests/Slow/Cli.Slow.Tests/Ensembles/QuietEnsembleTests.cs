@@ -15,10 +15,10 @@ public sealed class QuietEnsembleTests
 
     private static readonly string[] Levels = [" warn: ", " fail: ", " crit: ", " WARN ", " ERROR "];
 
-    // One test watches all three ensembles, so that they share the time.
+    // One test watches all ensembles, so that they share the time.
     [Fact]
     public Task A_healthy_TLS_ensemble_and_mixed_ensembles_log_no_warning() => Assert.AllAsync(
-        [WatchSecureAsync(), WatchMixedAsync(MemberKind.LatestRelease), WatchMixedAsync(MemberKind.Apache)],
+        [WatchSecureAsync(), WatchMixedAsync(MemberKind.LatestRelease), WatchMixedAsync(MemberKind.ThirdRelease), WatchMixedAsync(MemberKind.Apache)],
         static watching => watching.WaitAsync(Cancellation));
 
     private static async Task WatchSecureAsync()
@@ -43,8 +43,10 @@ public sealed class QuietEnsembleTests
         await using var tool = new TestTool();
         tool.Variables["COORDINATION_SERVER"] = ensemble.ConnectionString;
 
-        await WatchAsync(tool, [.. ensemble.Members.Select(static member => member.Process)], unverified: [2]);
-        await tool.WaitForFindingAsync("peers note", "voter 2");
+        bool answersPeerChecks = other == MemberKind.LatestRelease;
+        await WatchAsync(tool, [.. ensemble.Members.Select(static member => member.Process)], unverified: answersPeerChecks ? [] : [2]);
+        if (!answersPeerChecks)
+            await tool.WaitForFindingAsync("peers note", "voter 2");
     }
 
     private static async Task WatchAsync(TestTool tool, RunningProcess[] members, long[] unverified)

@@ -4,12 +4,15 @@ namespace Coordination.Cli.Slow.Tests.Production;
 
 public sealed class RollingDeploymentTests
 {
-    [Fact]
-    public async Task Ten_deployments_from_and_to_release_0_2_0_repeat_no_finished_run_and_miss_no_removal()
+    public static TheoryData<string> Releases => ["0.2.0", ReleasedFiles.Latest];
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Ten_deployments_from_and_to_an_earlier_release_repeat_no_finished_run_and_miss_no_removal(string version)
     {
-        string released = RepositoryRoot.Combine("artifacts/release/0.2.0/ProductionApp/Coordination.ProductionApp");
+        string released = RepositoryRoot.Combine($"artifacts/release/{version}/ProductionApp/Coordination.ProductionApp");
         string current = ProductionEnsemble.CurrentApplication;
-        Assert.True(File.Exists(released), "Run eng/build-release.sh 0.2.0 ProductionApp.");
+        Assert.True(File.Exists(released), $"Run eng/build-release.sh {version} ProductionApp.");
         await using var production = new ProductionEnsemble();
         (ProductionApplication bystander, _) = await production.StartAsync();
         string[] versions = [released, current, current, released, current, current, current, released, current, current, current];
@@ -24,14 +27,15 @@ public sealed class RollingDeploymentTests
             await AssertRemovalArrivesAsync(next, old, bystander);
             Assert.True(await old.Process.StopAsync(Hang.Limit));
             Assert.DoesNotContain("fail: ", old.Process.Output, StringComparison.Ordinal);
-            if (before == current)
+
+            // Release 0.2.0 interrupts its run, which must then be repeated.
+            bool isInterrupted = before == released && version == "0.2.0";
+            if (!isInterrupted)
                 finished.Add(run);
 
             string nextRun = await RunOfAsync(next);
             Assert.DoesNotContain(nextRun, finished);
-
-            // Release 0.2.0 interrupts its run, which must then be repeated.
-            Assert.Equal(before == released, nextRun == run);
+            Assert.Equal(isInterrupted, nextRun == run);
             (old, run) = (next, nextRun);
         }
     }

@@ -53,4 +53,6 @@ public abstract class ReleasedClientTests(string release)
     public sealed class FirstRelease() : ReleasedClientTests("0.1.0");
 
     public sealed class SecondRelease() : ReleasedClientTests("0.1.1");
+
+    public sealed class ThirdRelease() : ReleasedClientTests("0.2.0");
 }

@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(MemberKind.LatestRelease, false)]
     [InlineData(MemberKind.LatestRelease, true)]
+    [InlineData(MemberKind.ThirdRelease, true)]
     [InlineData(MemberKind.SecondRelease, false)]
     [InlineData(MemberKind.SecondRelease, true)]
     public Task An_upgrade_and_its_rollback_under_load_lose_no_write_and_no_session(MemberKind release, bool leaderFirst) =>
@@ -15,6 +16,7 @@ public sealed class RollbackTests
 
     [Theory]
     [InlineData(MemberKind.LatestRelease)]
+    [InlineData(MemberKind.ThirdRelease)]
     [InlineData(MemberKind.SecondRelease)]
     public Task An_ensemble_created_by_this_build_can_be_downgraded_to_an_earlier_release_and_upgraded_again(MemberKind release) =>
         RollingChange.VerifyAsync(leaderFirst: false, MemberKind.Current, release, MemberKind.Current);
