@@ -1,6 +1,8 @@
 using System.Net.Security;
 using Coordination.Protocol;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Polly;
 
@@ -37,6 +39,9 @@ internal sealed class CoordinationBuilder(IServiceCollection services, object? s
 
     public static CoordinationClient ClientOf(IServiceProvider services, object? key) =>
         key is null ? services.GetRequiredService<CoordinationClient>() : services.GetRequiredKeyedService<CoordinationClient>(key);
+
+    public static ILogger LoggerOf(IServiceProvider services) =>
+        ((services.GetService<IStartupServices>() ?? services).GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Client");
 
     /// <summary>Resolves the in-process server that has the client's service key, or else the unkeyed in-process server.</summary>
     public static ICoordinationEndpoint? EndpointOf(IServiceProvider services, object? key) =>

@@ -4,8 +4,6 @@ using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -144,7 +142,7 @@ public static class CoordinationServiceCollectionExtensions
         hooks = new EmbeddedServerRules(services, builder).Apply(hooks, options);
         return new(options, new()
         {
-            Logger = (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Client"),
+            Logger = CoordinationBuilder.LoggerOf(services),
             MeterFactory = services.GetService<IMeterFactory>(),
             Name = builder.ServiceKey?.ToString(),
             ConfigureRetry = hooks.ConfigureRetry,

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Client;
@@ -13,7 +12,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
 {
     private readonly IEmbeddedEndpoint? _server = CoordinationBuilder.EndpointOf(services, client.ServiceKey) as IEmbeddedEndpoint;
 
-    private ILogger Logger => (services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Client");
+    private ILogger Logger => CoordinationBuilder.LoggerOf(services);
 
     public void Apply(CoordinationOptions options)
     {

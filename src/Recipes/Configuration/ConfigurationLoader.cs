@@ -12,7 +12,7 @@ internal interface IConfigurationReceiver
     bool IsLoaded { get; }
 
     /// <summary>Applies the changes since the previous call. If the result is rejected, all current values are kept.</summary>
-    void Apply(SubtreeChanges changes);
+    Task ApplyAsync(SubtreeChanges changes);
 
     void Fail(Exception exception);
 }
@@ -85,7 +85,7 @@ internal sealed class ConfigurationLoader(
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         CancellationToken stop = _stop.Token;
         using BackgroundLoop loop =
-            new(registration.Client, source.Time, $"Loading configuration from {source.Root}", e => log.Failed(source.Root, e));
+            new(registration.Client, source.Time, $"Loading configuration from {source.Root}", log.Failed);
         while (!stop.IsCancellationRequested)
         {
             try
@@ -141,16 +141,16 @@ internal sealed class ConfigurationLoader(
                 if (reader.IsBroken)
                     CloseReader();
                 else
-                    log.Unsettled(source.Root, reader.MaxPasses);
+                    log.Unsettled(reader.MaxPasses);
                 await DelayAsync(reader.IsBroken ? TimeSpan.Zero : source.ReloadDelay, stop);
                 return false;
             }
 
-            // A response can resume this method on the client's I/O thread, where change listeners must not run.
+            // A response can resume this method on the client's I/O thread, where the application's code must not run.
             await Task.Yield();
             stop.ThrowIfCancellationRequested();
             loop.Succeeded();
-            provider.Apply(changes);
+            await provider.ApplyAsync(changes);
             CompleteRequests();
             return true;
         }

@@ -33,8 +33,11 @@ internal sealed record ConfigurationState
     /// <summary>Why the values in effect may differ from the server's.</summary>
     public Exception? Failure { get; init; }
 
-    /// <summary>What the change listeners threw when they were last notified.</summary>
-    public Exception? ListenerError { get; init; }
+    /// <summary>The <see cref="ValueHistory.Proven"/> values that were last written to the fallback file.</summary>
+    public ConfigurationValues? SavedProven { get; init; }
+
+    /// <summary>Whether the values have changed since the first load returned.</summary>
+    public bool HasChanged { get; init; }
 
     public bool IsRootLost { get; init; }
 

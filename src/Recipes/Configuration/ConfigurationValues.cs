@@ -37,6 +37,12 @@ internal sealed class ConfigurationValues
     public bool Differs(ConfigurationValues other, string key) =>
         Keys.TryGetValue(key, out string? own) != other.Keys.TryGetValue(key, out string? value) || own != value;
 
+    public IEnumerable<string> KeysThatDiffer(ConfigurationValues other) =>
+        other == this ? [] : Keys.Keys.Union(other.Keys.Keys, StringComparer.OrdinalIgnoreCase).Where(key => Differs(other, key));
+
+    /// <summary>Whether a path is a key, a section or the top level.</summary>
+    public bool Has(string path) => path.Length == 0 || Keys.ContainsKey(path) || _sections.ContainsKey(path + ConfigurationPath.KeyDelimiter);
+
     private ImmutableDictionary<string, ImmutableDictionary<string, int>> CountSegments(string key, int step)
     {
         ImmutableDictionary<string, ImmutableDictionary<string, int>> sections = _sections;

@@ -4,29 +4,31 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Supplies the latest valid configuration from the server, or else the values of the fallback file, or else no values.</summary>
-/// <remarks><see cref="ConfigurationState"/> decides. This class logs, notifies and saves.</remarks>
+/// <remarks>A change flows one way: <see cref="ApplyAsync"/> publishes it, and <see cref="Settle"/> notifies, evaluates, saves and reports.</remarks>
 internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IConfigurationReceiver, IDisposable
 {
     private readonly ZnodePath _root;
     private readonly ConfigurationKeys _keys;
-    private readonly ConfigurationChanges _changes;
+    private readonly ChangeWorker _worker;
     private readonly ConfigurationLoader _loader;
     private readonly DeletionRun _deletions;
     private readonly SourceProgress _progress;
     private readonly FallbackWriter _fallbackWriter;
 
-    /// <summary>Guards replacing the state, notifying listeners and writing the fallback file.</summary>
+    /// <summary>Guards the state and the fallback file. Listeners and setup code never run under it.</summary>
     private readonly Lock _gate = new();
     private volatile ConfigurationState _state = new();
     private volatile StatusReporter? _reporter;
+    private volatile Func<InstanceReport?>? _describe;
+    private bool _mustNotify;
 
     public CoordinationConfigurationProvider(CoordinationConfigurationSource source, ConfigurationRegistration registration)
     {
-        (Source, Registration) = (source, registration);
+        (Source, Registration, Log, History) = (source, registration, new(source.Root), new(this));
         ZnodePath[] roots = ConfigurationRoots.PathsOf(source);
         _root = source.Root;
-        _keys = new(roots, source.Layout, problem => Log.Ignored(source.Root, problem));
-        _changes = new(source.IsSecret);
+        _keys = new(roots, source.Layout, problem => ConfigurationLog.LogIgnored(Log.Logger, source.Root, problem));
+        _worker = new(Settle, source, Log);
         _deletions = new(source.Time);
         _fallbackWriter = new(source.Time);
         _progress = new(_root, roots, source.Layout);
@@ -38,7 +40,17 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
 
     public ConfigurationRegistration Registration { get; }
 
-    public ConfigurationLog Log { get; } = new();
+    public ConfigurationLog Log { get; }
+
+    public ValueHistory History { get; }
+
+    /// <summary>The values that the fallback file had at startup, or null.</summary>
+    public ConfigurationValues? FileValues { get; private set; }
+
+    /// <summary>What the change listeners threw when they were last notified.</summary>
+    public Exception? ListenerError { get; private set; }
+
+    public bool IsBlocked => _worker.IsBlocked;
 
     /// <summary>Null unless stored lists replace those of earlier sources.</summary>
     public ListReplacement? Lists { get; init; }
@@ -81,14 +93,14 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
             return;
 
         // A change listener that calls Reload already sees the current values.
-        if (_gate.IsHeldByCurrentThread)
+        if (_state.HasStarted && (ChangeWorker.IsCurrentThread || _gate.IsHeldByCurrentThread))
             return;
 
         if (!_state.HasStarted)
             Start();
         else if (!_loader.Load(Source.ConnectTimeout))
             Fail(TimeoutAfter(Source.ConnectTimeout));
-        Registration.Host?.Adopt(this);
+        Registration.Adopt?.Invoke(this);
     }
 
     public void Dispose()
@@ -101,7 +113,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
 
     public override string ToString() => $"{nameof(CoordinationConfigurationProvider)} for {_root}";
 
-    public void Apply(SubtreeChanges changes)
+    public Task ApplyAsync(SubtreeChanges changes)
     {
         lock (_gate)
         {
@@ -120,9 +132,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
                 RecordRejected(failure, byValidate: !next.IsRootLost && _keys.Error is null);
             else
                 RecordAccepted(changed);
-            MoveTo(next, notify: next.Failure is null && changed.Length > 0);
-            Review();
+            bool isChange = next.Failure is null && changed.Length > 0;
+            MoveTo(next with { HasChanged = next.HasChanged || (isChange && next.HasStarted) }, notify: isChange);
         }
+
+        return _worker.RunAsync();
     }
 
     public void Fail(Exception exception)
@@ -130,12 +144,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         lock (_gate)
         {
             MoveTo(State with { Failure = exception });
-            Log.Failed(_root.Value, exception);
+            Log.Failed(exception);
             if (ConfigurationRejection.OfLoad(exception) is { } rejection)
                 _progress.Reject(rejection, readFailed: true);
         }
 
-        _reporter?.Wake();
+        RequestReview(notify: false);
     }
 
     /// <summary>Starts publishing whether this instance applied the configuration, unless that has already started or is disabled.</summary>
@@ -144,63 +158,41 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         if (_reporter is not null || !Source.ReportStatus || Registration is not { Tool: null, Client: { } client })
             return;
 
-        var reporter = new StatusReporter(client, Source, Log, () => Describe(application));
+        var reporter = new StatusReporter(client, Source, Log, () => _describe?.Invoke() is { } report ? report with { Application = application } : null);
         if (Interlocked.CompareExchange(ref _reporter, reporter, null) is null)
             reporter.Start();
     }
 
-    /// <summary>Saves the values if the application accepts them, and updates the warnings and the status report.</summary>
-    public void Review()
+    /// <summary>Updates the fallback file and the report, and waits for that.</summary>
+    public void Review() => _worker.Run();
+
+    public void RequestReview(bool notify)
+    {
+        if (notify)
+            Volatile.Write(ref _mustNotify, true);
+        _ = _worker.RunAsync();
+    }
+
+    /// <summary>Replaces values that the application rejected at startup with the fallback file's, unless they have changed since.</summary>
+    /// <param name="rejection">The reason for the rollout report. It must not contain a configuration value.</param>
+    public void RejectFirstLoad(ConfigurationValues rejected, Exception reason, string rejection)
     {
         lock (_gate)
         {
-            if (IsApproved())
-                MoveTo(State.Approving());
+            if (Values != rejected)
+                return;
 
-            // The reporter looks for warnings only once for a burst of changes.
-            if (_reporter is { } reporter)
-                reporter.Wake();
-            else
-                FindWarnings();
+            // Options that have not been read yet may need a key that the file lacks.
+            History.RecordApplied(rejected, zxid: null);
+            _progress.Reject(rejection);
+            MoveTo(State.FallingBack(FileValues, reason), notify: true);
+            AnnounceStartWithout(reason);
         }
+
+        Review();
     }
 
-    /// <summary>Reviews the values after a change in any source, which can make the options valid or invalid.</summary>
-    public void OnConfigurationChanged()
-    {
-        // Use another thread, because two providers that change at once would otherwise wait for each other's lock.
-        if (!_gate.IsHeldByCurrentThread)
-            _ = Task.Run(Review, CancellationToken.None);
-    }
-
-    /// <summary>Runs an action while no change from the server is applied.</summary>
-    public void WhilePaused(Action action)
-    {
-        lock (_gate)
-            action();
-    }
-
-    /// <summary>Returns the values of the fallback file, or null if it has none.</summary>
-    public ConfigurationValues? ReadFallback() => Fallback?.TryRead() is { } keys ? ConfigurationValues.From(keys) : null;
-
-    /// <summary>Replaces the server's values after the application rejected them at startup. The provider must be paused.</summary>
-    /// <param name="file">The values of the fallback file, or null to start empty.</param>
-    /// <param name="rejection">The reason for the rollout report. It must not contain a configuration value.</param>
-    public void RejectFirstLoad(ConfigurationValues? file, Exception reason, string rejection)
-    {
-        _progress.Reject(rejection);
-        MoveTo(State.FallingBack(file, reason), notify: true);
-    }
-
-    /// <summary>Undoes <see cref="RejectFirstLoad"/>. The provider must be paused.</summary>
-    public void RestoreFirstLoad()
-    {
-        _progress.Reject(reason: null);
-        MoveTo(State.Accepting(_state.Accepted!), notify: true);
-    }
-
-    /// <summary>Tells the user that the source starts without the server's values.</summary>
-    public void AnnounceStartWithout(Exception failure)
+    private void AnnounceStartWithout(Exception failure)
     {
         // A warning in the output of a build can fail that build.
         if (Registration.Tool is { UsesConfiguration: false })
@@ -208,7 +200,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
 
         bool hasFile = _state.Origin == ConfigurationOrigin.FallbackFile;
         string cause = ConfigurationFailure.Cause(Source, failure);
-        Log.Started(_root.Value, hasFile ? "with the last known values" : "without values", cause);
+        ConfigurationLog.LogStarted(Log.Logger, _root.Value, hasFile ? "with the last known values" : "without values", cause);
         if (Registration.Tool is { } tool)
         {
             Registration.Print($"Warning: {tool.Name} did not get the stored configuration under {_root}, and uses "
@@ -218,6 +210,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
 
     private void Start()
     {
+        Dictionary<string, string?> proven = [];
+        FileValues = Fallback?.TryRead(out proven) is { } file ? ConfigurationValues.From(file) : null;
         Exception? unanswered = AskServer();
 
         // A tool works with the values that it was told about.
@@ -228,7 +222,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
             if (!IsLoaded)
                 StartWithout(unanswered ?? _state.Failure ?? new ObjectDisposedException(nameof(CoordinationClient)));
             MoveTo(State with { HasStarted = true });
+            if (Registration.UsesHostClient)
+                History.StartWith(FileValues is null ? Values : ConfigurationValues.From(proven));
         }
+
+        Review();
     }
 
     /// <returns>Why the provider received neither values nor a final error, or null.</returns>
@@ -247,8 +245,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
 
     private void StartWithout(Exception failure)
     {
-        ConfigurationValues? file = ReadFallback();
-        if (file is null && !Source.Optional && Registration.Tool is null)
+        if (FileValues is null && !Source.Optional && Registration.Tool is null)
         {
             _loader.Dispose();
             throw new InvalidOperationException(
@@ -257,7 +254,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
                 failure is TimeoutException ? null : failure);
         }
 
-        MoveTo(State.FallingBack(file, failure), notify: true);
+        MoveTo(State.FallingBack(FileValues, failure), notify: true);
         AnnounceStartWithout(failure);
     }
 
@@ -274,21 +271,15 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         if (Registration.HasTemporaryServer)
             return rules with { Validate = static _ => null };
 
-        ConfigurationValues? file = rules is { IsOptional: false, RequiresRoot: false } ? ReadFallback() : null;
-        return file is null ? rules : rules with { RequiresRoot = true };
+        return FileValues is null ? rules : rules with { RequiresRoot = true };
     }
 
-    private string[] ChangedKeys()
-    {
-        IEnumerable<string> candidates = Values == _state.Accepted
-            ? _keys.Touched
-            : _keys.Values.Keys.Keys.Union(Values.Keys.Keys, StringComparer.OrdinalIgnoreCase);
-        return [.. candidates.Where(key => Values.Differs(_keys.Values, key))];
-    }
+    private string[] ChangedKeys() =>
+        [.. Values == _state.Accepted ? _keys.Touched.Where(key => Values.Differs(_keys.Values, key)) : _keys.Values.KeysThatDiffer(Values)];
 
     private void RecordRejected(Exception failure, bool byValidate)
     {
-        Log.Failed(_root.Value, failure);
+        Log.Failed(failure);
         _progress.Reject(byValidate ? ConfigurationRejection.OfValidate(failure.InnerException!) : ConfigurationRejection.OfLoad(failure));
     }
 
@@ -296,51 +287,75 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
     {
         _keys.Touched.Clear();
         Log.Recovered();
+        History.RecordChange(changed);
         bool expectsRoot = !Source.Optional || Registration.Tool is not null;
         if (!IsLoaded && !_keys.HasRoot && expectsRoot)
             AnnounceStartWithout(new ZnodeNotFoundException(_root));
         else if (!IsLoaded)
-            Log.Loaded(_root.Value, _keys.Values.Keys.Count);
+            ConfigurationLog.LogLoaded(Log.Logger, _root.Value, _keys.Values.Keys.Count);
         if (changed.Length > 0 && _state.HasStarted)
-            Log.Changed(_root.Value, _changes.Describe(changed, _keys.Values.Keys));
+            ConfigurationLog.LogChanged(Log.Logger, _root.Value, new ConfigurationChanges(Source.IsSecret).Describe(changed, _keys.Values.Keys));
     }
 
-    private bool IsApproved()
+    private void Settle()
     {
-        if (Registration.Host is { } host)
-            return host.Verdict?.Approves(this) == true;
-        return !Registration.UsesHostClient && _state.ListenerError is null;
-    }
+        ConfigurationState seen;
+        bool notifies;
+        lock (_gate)
+            (seen, notifies) = (_state, Interlocked.Exchange(ref _mustNotify, false));
+        if (notifies)
+            ListenerError = NotifyListeners();
 
-    private InstanceReport? Describe(string application)
-    {
+        ConfigurationVerdict? verdict = Registration.Evaluate?.Invoke();
         lock (_gate)
         {
-            ConfigurationWarning[] warnings = InstanceReport.Clean(FindWarnings());
-
-            // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
-            if (_root.IsRoot && !_keys.HasRoot)
-                return null;
-            return _progress.ToReport(application, Registration.Host?.Verdict?.RejectionOf(this), warnings);
+            // The verdict is out of date, and another run follows.
+            if (!ReferenceEquals(seen, _state) || _mustNotify)
+                return;
+            Conclude(verdict);
         }
+
+        // The reporter looks for warnings only once for a burst of changes.
+        if (_reporter is { } reporter)
+            reporter.Wake();
+        else
+            _describe?.Invoke();
     }
 
-    private ConfigurationWarning[] FindWarnings()
+    private void Conclude(ConfigurationVerdict? verdict)
     {
-        ConfigurationWarning[] warnings = [.. Registration.Host?.Verdict?.WarningsOf(this) ?? []];
-        Log.Warn(_root.Value, warnings);
-        return warnings;
+        bool hasListenerFailed = verdict?.HasListenerFailed(this) ?? ListenerError is not null;
+        bool isApproved = !hasListenerFailed && (verdict is null ? !Registration.UsesHostClient : verdict.Rejections.Length == 0);
+        History.RecordReads(Values, verdict?.Successes ?? [], isApproved);
+        if (isApproved && verdict is not null && !IsStale)
+            History.RecordApplied(Values, _progress.Zxid);
+
+        bool keepsFile = verdict is { IsProvisional: true } && !_state.HasChanged && FileValues is not null && History.Proven?.KeysThatDiffer(Values).Any() == true;
+        if (isApproved && !keepsFile)
+            MoveTo(State.Approving() with { SavedProven = Values.Keys.IsEmpty ? _state.SavedProven : History.Proven });
+
+        // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
+        string? rejection = verdict?.RejectionOf(this)?.Reason ?? (hasListenerFailed ? $"A change listener threw. {ConfigurationRejection.SeeLog}" : null);
+        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection);
+        long? lastGood = report?.Rejection is null ? null : History.LastGoodZxid(verdict?.Rejections ?? []);
+        string[] notChecked = History.NotChecked;
+        _describe = () =>
+        {
+            ConfigurationWarning[] warnings = verdict?.WarningsOf(this) ?? [];
+            Log.Warn(warnings);
+            return report is null ? null : report with { Warnings = warnings, NotChecked = notChecked, LastGoodZxid = lastGood };
+        };
     }
 
-    /// <summary>Puts a state into effect.</summary>
+    /// <summary>Puts a state into effect. The next run of the worker notifies the listeners.</summary>
     private void MoveTo(ConfigurationState next, bool notify = false)
     {
-        ConfigurationValues? inFile = _state.Saved;
+        bool isInFile = next.Saved == _state.Saved && next.SavedProven == _state.SavedProven;
         (_state, Values) = (next, next.Values);
-        if (next.Saved is { } saved && saved != inFile && Registration.Tool is null && Fallback is { } file)
-            _fallbackWriter.Save(file, saved);
+        if (next.Saved is { } saved && !isInFile && Registration.Tool is null && Fallback is { } file)
+            _fallbackWriter.Save(file, FallbackFile.Combine(saved, next.SavedProven ?? saved));
         if (notify)
-            _state = next with { ListenerError = NotifyListeners() };
+            _mustNotify = true;
     }
 
     /// <returns>What a listener threw, or null. The source must keep watching to receive the corrected value.</returns>
@@ -353,7 +368,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         }
         catch (Exception e)
         {
-            Log.ListenerThrew(_root.Value, e);
+            ConfigurationLog.LogListenerThrew(Log.Logger, _root.Value, e);
             return e;
         }
     }

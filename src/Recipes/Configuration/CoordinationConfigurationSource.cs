@@ -142,7 +142,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
             throw new InvalidOperationException("ReplaceLists must read the other sources. Use builder.Configuration or a ConfigurationManager.");
 
         var provider = new CoordinationConfigurationProvider(this, Registration) { Lists = ReplaceLists ? new((IConfiguration)builder) : null };
-        Registration.Providers[provider] = true;
+        Registration.Providers[provider] = null;
         return provider;
     }
 

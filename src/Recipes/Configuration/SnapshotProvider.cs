@@ -20,59 +20,37 @@ internal class SnapshotProvider : ConfigurationProvider
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
     {
         SnapshotScope.Current?.Reads?.Add(parentPath ?? "");
-        SnapshotScope.Current?.Reads?.HasListed = true;
+        SnapshotScope.Current?.Reads?.Listed.Add(parentPath ?? "");
         return [.. SnapshotScope.ValuesOf(this).ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];
     }
 }
 
-/// <summary>Pins each provider's snapshot for the current thread, from the thread's first read until the scope is disposed.</summary>
+/// <summary>The values to read from some providers. Any other provider supplies its current values.</summary>
+internal sealed class PinnedValues(PinnedValues? copied = null)
+    : Dictionary<SnapshotProvider, ConfigurationValues>(copied ?? new Dictionary<SnapshotProvider, ConfigurationValues>())
+{
+    public bool AreLatest => Keys.All(provider => provider.Values == this[provider]);
+
+    public ConfigurationValues Of(SnapshotProvider provider) => TryGetValue(provider, out ConfigurationValues? values) ? values : provider.Values;
+}
+
+/// <summary>Pins each provider's values for the current thread, from the thread's first read until the scope is disposed.</summary>
 internal sealed class SnapshotScope : IDisposable
 {
     private readonly SnapshotScope? _outer = Current;
-    private Dictionary<SnapshotProvider, ConfigurationValues>? _pinned;
 
-    /// <param name="earlier">A disposed scope whose snapshots to use again, or null.</param>
-    public SnapshotScope(SnapshotScope? earlier = null)
-    {
-        _pinned = earlier?._pinned is { } pinned ? new(pinned) : null;
-        Current = this;
-    }
-
-    /// <summary>Receives the paths that the thread reads, if it is set.</summary>
-    public KeyReads? Reads { get; set; }
-
-    /// <summary>Whether every snapshot that was read is still the latest.</summary>
-    public bool IsLatest => _pinned?.All(static pair => ReferenceEquals(pair.Key.Values, pair.Value)) ?? true;
+    public SnapshotScope(PinnedValues? values = null) => (Pinned, Current) = (new(values), this);
 
     [field: ThreadStatic]
     public static SnapshotScope? Current { get; private set; }
 
-    public static ConfigurationValues ValuesOf(SnapshotProvider provider)
-    {
-        if (Current is not { } scope)
-            return provider.Values;
+    public PinnedValues Pinned { get; }
 
-        scope._pinned ??= [];
-        if (!scope._pinned.TryGetValue(provider, out ConfigurationValues? values))
-            scope._pinned[provider] = values = provider.Values;
-        return values;
-    }
+    /// <summary>Receives the paths that the thread reads, if it is set.</summary>
+    public KeyReads? Reads { get; init; }
 
-    /// <summary>Whether these keys and sections have the same values and children as in an earlier scope.</summary>
-    public bool AgreesWith(SnapshotScope earlier, IReadOnlyCollection<string> paths)
-    {
-        foreach ((SnapshotProvider provider, ConfigurationValues now) in _pinned ?? [])
-        {
-            ConfigurationValues before = earlier._pinned?.GetValueOrDefault(provider) ?? ConfigurationValues.Empty;
-            if (paths.Any(path => now.Differs(before, path) || !ChildrenOf(now, path).SetEquals(ChildrenOf(before, path))))
-                return false;
-        }
-
-        return true;
-
-        static HashSet<string> ChildrenOf(ConfigurationValues values, string path) =>
-            new(values.ChildrenOf(path.Length == 0 ? null : path), StringComparer.OrdinalIgnoreCase);
-    }
+    public static ConfigurationValues ValuesOf(SnapshotProvider provider) =>
+        Current?.Pinned is { } pinned ? pinned[provider] = pinned.Of(provider) : provider.Values;
 
     public void Dispose() => Current = _outer;
 }

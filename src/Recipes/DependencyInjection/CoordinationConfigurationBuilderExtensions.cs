@@ -158,27 +158,12 @@ public static class CoordinationConfigurationBuilderExtensions
         builder.AddRecipes();
         IServiceCollection services = builder.Services;
         HostConfiguration.AddTo(services);
-        LiveOptionsBinding[] earlier = [.. services.Where(static service => !service.IsKeyedService)
-            .Select(static service => service.ImplementationInstance).OfType<LiveOptionsBinding>().Where(static b => b.Type == typeof(TOptions))];
-        services.AddSingleton(new LiveOptionsBinding(typeof(TOptions), name, section));
-        if (earlier.Length == 0)
-        {
-            services.AddSingleton(static s => new LiveOptionsFactory<TOptions>(
-                s.GetServices<LiveOptionsBinding>(),
-                s.GetServices<IConfigureOptions<TOptions>>(),
-                s.GetServices<IPostConfigureOptions<TOptions>>(),
-                s.GetServices<IValidateOptions<TOptions>>(),
-                s.GetServices<IOptionsChangeTokenSource<TOptions>>(),
-                s.GetRequiredService<OptionsChecks>(),
-                s.RecipesLog()));
-            services.AddSingleton<IOptionsFactory<TOptions>>(static s => s.GetRequiredService<LiveOptionsFactory<TOptions>>());
-        }
-
-        if (!Array.Exists(earlier, binding => binding.Name == name))
+        LiveOptionsFactory<TOptions>.AddTo(services);
+        if (!services.Any(service => service.ImplementationInstance is LiveOptionsBinding live && live.Type == typeof(TOptions) && live.Name == name))
         {
             services.AddSingleton<IOptionsChangeTokenSource<TOptions>>(
                 s => new ConfigurationChangeTokenSource<TOptions>(name, s.GetRequiredService<IConfiguration>()));
-            services.AddSingleton<ILiveOptions>(s => s.GetRequiredService<LiveOptionsFactory<TOptions>>().Instances[name]);
+            services.AddSingleton(new LiveOptionsBinding(typeof(TOptions), name, s => s.GetRequiredService<LiveOptionsFactory<TOptions>>().Instances[name]));
             services.TryAddKeyedSingleton(
                 name.Length == 0 ? null : name, (s, _) => s.GetRequiredService<IOptionsMonitor<TOptions>>().Observe(name, logger: s.RecipesLog()));
         }
@@ -200,7 +185,7 @@ public static class CoordinationConfigurationBuilderExtensions
         IConfigurationSection section = root.GetSection(path);
         return string.IsNullOrEmpty(section.Value) || section.GetChildren().Any()
             ? section
-            : throw ConfigurationRejection.Unbindable(
+            : throw new UnbindableException(
                 $"The section '{path}' is a single value. Write one znode per property, or use the JsonDocument layout.");
     }
 }

@@ -158,7 +158,7 @@ public static class CoordinationJobsBuilderExtensions
         IEnumerable<JobRegistration> jobs = services.GetServices<JobRegistration>().Where(job => Equals(job.ClientKey, key));
         string[] paths = [.. jobs.Select(static job => job.Options.BasePath).Distinct(StringComparer.Ordinal)];
         return paths is [var path]
-            ? new(services.GetRequiredKeyedService<ICoordinationClient>(key), path)
+            ? new(services.OfClient<ICoordinationClient>(key), path)
             : throw new InvalidOperationException(
                 $"The jobs have different base paths ({string.Join(", ", paths)}). Create a ScheduledJobManager for each with its constructor.");
     }

@@ -14,14 +14,16 @@ public static class CoordinationOptionsExtensions
     /// Ensures that each options object from <c>IOptionsMonitor</c>, <c>IOptionsSnapshot</c> or <c>IOptions</c> is bound from a single
     /// snapshot of the znodes. Also forwards the configuration source's log messages to the application's log when the host starts.
     /// </summary>
+    /// <remarks>If the application has its own <see cref="IOptionsFactory{TOptions}"/>, that factory stays in use.</remarks>
     /// <param name="services">The service collection to add to.</param>
     /// <returns>The same service collection, so that calls can be chained.</returns>
     public static IServiceCollection AddCoordinationLiveOptions(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions();
-        services.TryAddSingleton(provider => new OptionsChecks(services, provider));
-        services.Replace(ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(ConsistentOptionsFactory<>)));
+        services.TryAddSingleton(provider => new OptionsGuards(services, provider));
+        if (services.FirstOrDefault(static service => service.ServiceType == typeof(IOptionsFactory<>) && service.ImplementationType == typeof(OptionsFactory<>)) is { } standard)
+            services[services.IndexOf(standard)] = ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(ConsistentOptionsFactory<>));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogHandover>());
         return services;
     }

@@ -87,12 +87,15 @@ public static class CoordinationRecipesBuilderExtensions
     internal static bool Has<TService>(this IServiceCollection services, object key) =>
         services.Any(service => service.ServiceType == typeof(TService) && Equals(service.ServiceKey, key));
 
-    internal static RecipeContext Recipes(this IServiceProvider services, object? key) =>
-        key is null ? services.GetRequiredService<RecipeContext>() : services.GetRequiredKeyedService<RecipeContext>(key);
+    internal static RecipeContext Recipes(this IServiceProvider services, object? key) => services.OfClient<RecipeContext>(key);
+
+    /// <summary>Resolves a service by a client's key. Some containers throw on a keyed lookup with a null key.</summary>
+    internal static TService OfClient<TService>(this IServiceProvider services, object? key)
+        where TService : notnull => key is null ? services.GetRequiredService<TService>() : services.GetRequiredKeyedService<TService>(key);
 
     /// <summary>Resolves the recipes' logger, which never throws.</summary>
-    internal static ILogger RecipesLog(this IServiceProvider services) =>
-        new ShieldedLogger((services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Recipes"));
+    internal static ILogger RecipesLog(this IServiceProvider services) => new ShieldedLogger(
+        ((services.GetService<IStartupServices>() ?? services).GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Recipes"));
 
     /// <summary>Registers the services that every recipe needs. This method is idempotent.</summary>
     internal static void AddRecipes(this ICoordinationBuilder builder)

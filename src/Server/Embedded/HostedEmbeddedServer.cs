@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Coordination.Protocol;
 using Coordination.Server.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -13,13 +14,13 @@ namespace Coordination.Server.Embedded;
 /// clients before it stops the server, regardless of registration order. Otherwise their sessions would stay open in the server's saved
 /// data.
 /// </summary>
-internal sealed class HostedEmbeddedServer(
-    IOptions<EmbeddedServerOptions> options, ILoggerFactory loggers, IHostApplicationLifetime lifetime, IMeterFactory? meters = null)
+internal sealed class HostedEmbeddedServer(IOptions<EmbeddedServerOptions> options, IServiceProvider services, IMeterFactory? meters = null)
     : IHostedLifecycleService, IEmbeddedEndpoint, IAsyncDisposable, IDisposable
 {
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConditionalWeakTable<IAsyncDisposable, object> _clients = [];
     private readonly Lazy<bool> _authenticates = new(() => options.Value.Authenticates());
+    private readonly ILoggerFactory _loggers = (services.GetService<IStartupServices>() ?? services).GetRequiredService<ILoggerFactory>();
     private EmbeddedServer? _server;
     private int _isStarted;
     private volatile bool _isIsolated;
@@ -101,7 +102,7 @@ internal sealed class HostedEmbeddedServer(
     {
         try
         {
-            ServerEnvironment environment = new() { Loggers = options.Value.LoggerFactory ?? loggers, Meters = meters };
+            ServerEnvironment environment = new() { Loggers = options.Value.LoggerFactory ?? _loggers, Meters = meters };
             _server = await EmbeddedServer.StartAsync(_isIsolated ? new() : options.Value, environment, cancellationToken);
             _ready.TrySetResult();
         }
@@ -112,7 +113,9 @@ internal sealed class HostedEmbeddedServer(
         }
 
         await _server.Faulted;
-        lifetime.StopApplication();
+
+        // Resolving the lifetime creates the application's loggers, which must wait for the stored configuration.
+        services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
     }
 
     // Runs after the application's hosted services have stopped, so they no longer need the clients to release distributed locks.

@@ -58,7 +58,7 @@ public sealed class UnbindableValueTests : HostFixture
 
         Shop shop = Current<Shop>(host);
         Assert.Equal((1, 1, 1), (shop.Backends.Count, shop.Routes.Length, shop.Days[DayOfWeek.Monday]));
-        Assert.Equal(["Shop:Backends:0:Old", "Shop:Note", "Shop:Routes:0:Other"], Log.Problems().Select(static warning => warning.Split('\'')[1]));
+        Assert.Empty(Log.Problems());
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class Version11Tests : HostFixture
         await host.StartAsync();
 
         Assert.Equal((587, 0), (Current<Mail>(host).Port, Current<Mail>(host).Computed));
-        Assert.Equal("Mail:Computed", Assert.Single((await SettledAsync()).Warnings).Key);
+        Assert.Equal(RolloutState.Applied, (await SettledAsync()).State);
     }
 
     /// <summary>This project's dependency file makes that test program load version 11.</summary>

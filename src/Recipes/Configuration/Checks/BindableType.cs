@@ -48,6 +48,8 @@ internal static class BindableType
             .FirstOrDefault(candidate => candidate.IsGenericType && candidate.GetGenericTypeDefinition() == definition)?.GenericTypeArguments;
     }
 
+    public static bool IsKeyType(Type type) => Type.GetTypeCode(type) is TypeCode.String or (>= TypeCode.SByte and <= TypeCode.UInt64);
+
     public static bool IsKey(string name, Type type)
     {
         try

@@ -1,68 +1,91 @@
 using System.Collections;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
+using static Coordination.Recipes.ConfigurationRejection;
 
 namespace Coordination.Recipes;
 
-/// <summary>Compares the stored keys with the options that were bound from them, and finds those that the binder skipped or misread.</summary>
+/// <summary>A key that .NET's binder skips, misreads or fails on. No text contains its value.</summary>
+/// <param name="Warning">The rest of a sentence that starts with the key, or null if the application may handle the key itself.</param>
+/// <param name="Error">Why live options reject the key, or null.</param>
+/// <param name="Throws">Whether the binder fails, so that plain options reject the key too.</param>
+internal sealed record BindingFinding(string Key, string? Warning, string? Error = null, bool Throws = false, bool IsUnknownKey = false);
+
+/// <summary>Walks the keys of a section along an options type and, if there is one, the object that was bound from them.</summary>
+/// <param name="isStrict">Whether the walk is for live options, and can therefore run the constructors and setters of elements.</param>
+[RequiresDynamicCode("Inspects the options with reflection.")]
 [RequiresUnreferencedCode("Inspects the options with reflection.")]
-internal sealed class BindingInspector(ConfigurationValues stored, IConfiguration configuration, OptionsTrial[] trials)
+internal sealed class BindingInspector(bool isStrict)
 {
-    /// <summary>Stands for a bound value that cannot be located, such as an element of a set.</summary>
-    private static readonly object Unknown = new();
+    /// <summary>Stands for a value that has not been bound yet or cannot be located, such as an element of a set.</summary>
+    public static readonly object Unknown = new();
 
-    private readonly List<ConfigurationWarning> _warnings = [];
+    // The binding source generator rejects a direct call whose type is unknown at compile time.
+    private readonly Func<IConfiguration, Type, object?> _get = ConfigurationBinder.Get;
+    private int _collectionDepth;
 
-    /// <summary>What any options have read, with the enclosing sections. Several options can share a section.</summary>
-    private readonly HashSet<string> _used = new(
-        trials.SelectMany(static trial => trial.Reads.Paths).SelectMany(static path => KeyReads.AncestorsOf(path).Prepend(path)),
-        StringComparer.OrdinalIgnoreCase);
+    public List<BindingFinding> Findings { get; } = [];
 
-    public List<ConfigurationWarning> Inspect()
+    /// <summary>The empty parent znodes that the binder would turn into elements.</summary>
+    public HashSet<string> EmptyElements { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <param name="options">The bound object, or null to predict what binding the same sections again would do.</param>
+    public static BindingFinding[] Inspect(IConfiguration configuration, Type type, KeyReads reads, object? options)
     {
-        foreach (OptionsTrial trial in trials.Where(static trial => !trial.IsPartial))
-        {
-            // Logging providers share their sections with code that does not use options.
-            if (trial.Options is not { } options || options.GetType().Namespace?.StartsWith("Microsoft.Extensions.Logging", StringComparison.Ordinal) == true)
-                continue;
-            foreach (string section in SectionsOf(options.GetType(), trial.Reads))
-                Visit(section, options.GetType(), options);
-        }
-
-        return _warnings;
-    }
-
-    private static bool TryConvert(string text, Type type, out object? value)
-    {
+        var inspector = new BindingInspector(isStrict: false);
         try
         {
-            value = type == typeof(byte[]) ? Convert.FromBase64String(text) : TypeDescriptor.GetConverter(type).ConvertFromInvariantString(text);
-            return true;
+            // The binder lists its section. Code that only reads single keys may parse them in its own way.
+            foreach (string path in DotNetInternals.IsLogging(type) ? [] : SectionsOf(configuration, type, reads))
+            {
+                if (options is not null || reads.Listed.Contains(path))
+                    inspector.Visit(path.Length == 0 ? configuration : configuration.GetSection(path), type, options ?? Unknown, isRoot: true);
+            }
         }
         catch (Exception)
         {
-            value = null;
-            return false;
+            // The application's collections and converters can throw, which must not fail its read.
         }
+
+        return [.. inspector.Findings];
     }
 
-    private static string? Nearest(string name, IEnumerable<string> candidates)
+    /// <returns>Whether the section holds only empty strings, which is how empty znodes appear.</returns>
+    public bool Visit(IConfiguration section, Type declared, object? bound, bool isReadOnly = false, bool isRoot = false)
     {
-        int limit = name.Length < 6 ? 1 : 2;
-        return candidates.Where(candidate => Math.Abs(candidate.Length - name.Length) <= limit)
-            .Select(candidate => (Name: candidate, Edits: EditDistance.Between(name.ToUpperInvariant(), candidate.ToUpperInvariant())))
-            .Where(candidate => candidate.Edits <= limit)
-            .OrderBy(static candidate => candidate.Edits)
-            .FirstOrDefault().Name;
+        if (BindableType.TakesAnything(declared))
+            return false;
+
+        (string key, string? text) = section is IConfigurationSection named ? (named.Path, named.Value) : ("", null);
+        Type type = Nullable.GetUnderlyingType(declared) ?? declared;
+        IConfigurationSection[] children = BindableType.IsScalar(type) && text is not null ? [] : [.. section.GetChildren()];
+        if (BindableType.IsScalar(type) && children.Length == 0)
+            return VisitValue((IConfigurationSection)section, declared, bound, isReadOnly);
+        if (BindableType.IsSingleValue(type))
+            return Add(new(key, "must be a single value, so the keys under it are ignored.", $"{key} is a section, but must be a single value."));
+
+        if (!string.IsNullOrEmpty(text))
+        {
+            bool mayBeDecoded = !isRoot && children.Length == 0 && _collectionDepth == 0 && bound is not (null or ICollection { Count: 0 });
+            Add(new(
+                key,
+                mayBeDecoded ? null : "must be a section, so its single value is ignored. Store one key for each element or property.",
+                children.Length == 0 ? $"{key} is a single value, but must be a section." : null));
+        }
+
+        if (bound is null && children.Length > 0)
+            return Add(new(key, "has no effect, because the binder cannot create or set its property."));
+        if (BindableType.ElementTypesOf(type) is { } types)
+            return (children.Length > 0 || text is "") && VisitElements(key, children, types, bound);
+        return children.Length == 0 ? text is "" : VisitProperties(section, children, bound == Unknown ? type : bound!.GetType(), bound);
     }
 
     /// <summary>Infers where options are bound, which .NET does not record: in the sections in which all of their properties were read.</summary>
-    private string[] SectionsOf(Type type, KeyReads reads)
+    private static string[] SectionsOf(IConfiguration configuration, Type type, KeyReads reads)
     {
         if (BindableType.ElementTypesOf(type) is not null)
-            return reads.Roots();
+            return reads.Roots;
 
         PropertyInfo[] properties = [.. BindableType.PropertiesOf(type)];
         string[] names = [.. properties.Select(BindableType.KeyOf)];
@@ -81,125 +104,109 @@ internal sealed class BindingInspector(ConfigurationValues stored, IConfiguratio
         string[] found = KeyReads.Outermost(new(sections, StringComparer.OrdinalIgnoreCase));
 
         // The binder reads no property if the section has no children, for example because it holds a JSON text.
-        return found.Length == 0 && reads.Paths.Count == 1 && reads.HasListed ? reads.Roots() : found;
+        return found.Length == 0 && reads.Paths.Count == 1 ? [.. reads.Listed] : found;
     }
 
-    private void Visit(string key, Type declared, object? bound, bool isReadOnly = false)
+    private static bool IsMisspelling(string key, string property) => key.Length > 2 && !char.IsAsciiDigit(key[^1])
+        && Math.Abs(key.Length - property.Length) <= 1 && EditDistance.Between(key.ToUpperInvariant(), property.ToUpperInvariant()) == 1;
+
+    private bool VisitValue(IConfigurationSection section, Type declared, object? bound, bool isReadOnly)
     {
-        if (BindableType.TakesAnything(declared))
-            return;
+        (string key, Type type) = (section.Path, Nullable.GetUnderlyingType(declared) ?? declared);
+        if (section.Value is not { } text)
+            return type.IsValueType && type == declared && Add(new(key, $"is null, which {WithArticle(type.Name)} cannot hold. To restore its default, remove the key."));
 
-        Type type = Nullable.GetUnderlyingType(declared) ?? declared;
-        bool hasValue = stored.Keys.TryGetValue(key, out string? text);
-        bool hasChildren = ChildrenOf(key).Any();
-        if (BindableType.IsScalar(type) && !hasChildren)
-        {
-            if (hasValue)
-                VisitValue(key, text, declared, bound, isReadOnly);
-        }
-        else if (BindableType.IsSingleValue(type) && hasChildren)
-        {
-            Warn(key, "must be a single value, so the keys under it are ignored.");
-        }
-        else if (bound is null && hasChildren)
-        {
-            Warn(key, "has no effect, because the binder cannot create or set its property.");
-        }
-        else if (hasValue || hasChildren)
-        {
-            if (!string.IsNullOrEmpty(text))
-                Warn(key, "must be a section, so its single value is ignored. Store one key for each element or property.");
-            if (BindableType.ElementTypesOf(type) is { } types)
-                VisitElements(key, types, bound);
-            else
-                VisitProperties(key, type, bound);
-        }
-    }
-
-    private void VisitValue(string key, string? text, Type type, object? bound, bool isReadOnly)
-    {
-        if (text is null)
-        {
-            if (type.IsValueType && Nullable.GetUnderlyingType(type) is null)
-                Warn(key, $"is null, which {ConfigurationRejection.WithArticle(type.Name)} cannot hold. To restore its default, remove the key.");
-            return;
-        }
-
-        if (!TryConvert(text, type, out object? value))
+        if (!TryBind(section, declared, out object? value))
         {
             // If the options have a value for the key, the application has parsed the text itself.
-            if (bound == Unknown)
-                Warn(key, $"is not {ConfigurationRejection.WithArticle(type.Name)}, so the binder drops its element.");
-            return;
+            if (bound != Unknown)
+                return false;
+            return isStrict || _collectionDepth > 0
+                ? Add(new(key, $"is not {WithArticle(type.Name)}, so the binder drops its element.", $"{key} is not {WithArticle(type.Name)}."))
+                : Add(new(key, Warning: null, $"{DotNetInternals.ConversionStart} at '{key}' to type '{type}'.", Throws: !isReadOnly));
         }
 
-        string? surprise = SurprisingValues.Explain(text, value);
-        bool isBound = bound == Unknown || value is not (IComparable or Uri) || value.Equals(bound);
-        if (isBound && surprise is not null)
-            Warn(key, surprise);
-        else if (!isBound && isReadOnly)
-            Warn(key, "has no effect, because its property has no public setter.");
-        else if (!isBound && surprise is null && !IsDerivedFrom(text, bound))
-            Warn(key, "has another value in the options, because the application changes it after binding.");
-
-        // Applications often trim a text, or complete it to a path or an address.
-        static bool IsDerivedFrom(string text, object? bound) =>
-            bound is string or Uri && bound.ToString()!.Contains(text.Trim(' ', '/', '.'), StringComparison.OrdinalIgnoreCase);
+        if (bound == Unknown || value is not (IComparable or Uri) || value.Equals(bound))
+            return SurprisingValues.Explain(text, value) is { } surprise && Add(new(key, surprise));
+        return isReadOnly && Add(new(key, "has no effect, because its property has no public setter."));
     }
 
-    private void VisitElements(string key, Type[] types, object? bound)
+    private bool VisitElements(string key, IConfigurationSection[] elements, Type[] types, object? bound)
     {
-        string[] names = [.. (key.Length == 0 ? configuration : configuration.GetSection(key)).GetChildren().Select(static child => child.Key)];
-        int earlier = _warnings.Count;
-        foreach ((int position, string name) in names.Index())
+        if (types is [var unsupported, _] && !BindableType.IsKeyType(unsupported) && elements.Length > 0 && bound is not ICollection { Count: > 0 })
+            Add(new(key, $"is ignored, because .NET does not bind a dictionary with {unsupported.Name} keys. Use string keys."));
+
+        int earlier = Findings.Count;
+        _collectionDepth++;
+        for (int i = 0; i < elements.Length; i++)
         {
-            string element = KeyReads.Combine(key, name);
-            if (types is not [var keyType, _] || BindableType.IsKey(name, keyType))
-                Visit(element, types[^1], Locate(position, name));
-            else if (stored.Keys.ContainsKey(element) || ChildrenOf(element).Any())
-                Warn(element, $"is ignored, because its name is not {ConfigurationRejection.WithArticle(keyType.Name)}.");
+            (IConfigurationSection element, Type type) = (elements[i], types[^1]);
+            if (types is [var keyType, _] && !BindableType.IsKey(element.Key, keyType) && WithArticle(keyType.Name) is var expected)
+                Add(new(element.Path, $"is ignored, because its name is not {expected}.", $"The name of {element.Path} is not {expected}."));
+            else if (Visit(element, type, Locate(i, element.Key)))
+                EmptyElements.Add(element.Path);
+            else if (isStrict && element.Value is null && !type.IsAbstract && BindableType.ElementTypesOf(type) is null && !TryBind(element, type, out _))
+                Add(new(element.Path, Warning: null, $"{element.Path} is not {WithArticle(type.Name)}."));
         }
 
-        if (types.Length == 1 && bound is IEnumerable items && items.Cast<object?>().Skip(names.Length).Any())
-            Warn(key, "is added to the elements that the options already have. Leave the property's default empty, and bind it only once.");
-        else if (bound is IList shorter && shorter.Count < names.Count(name => HasContent(KeyReads.Combine(key, name))) && _warnings.Count == earlier)
-            Warn(key, "has elements that the binder cannot create or add.");
+        _collectionDepth--;
+        if (types.Length == 1 && bound is IEnumerable items && items.Cast<object?>().Skip(elements.Length).Any())
+            return Add(new(key, "is added to the elements that the options already have. Leave the property's default empty, and bind it only once."));
+        return Findings.Count == earlier && bound is IList shorter && shorter.Count < elements.Count(HasContent)
+            && Add(new(key, "has elements that the binder cannot create or add."));
+
+        static bool HasContent(IConfigurationSection section) => !string.IsNullOrEmpty(section.Value) || section.GetChildren().Any(HasContent);
 
         object? Locate(int position, string name) => bound switch
         {
-            IList list when list.Count == names.Length => list[position],
+            IList list when list.Count == elements.Length => list[position],
             IDictionary entries when types[0] == typeof(string) && entries.Contains(name) => entries[name],
             _ => Unknown,
         };
     }
 
-    private void VisitProperties(string key, Type declared, object? bound)
+    private bool VisitProperties(IConfiguration section, IConfigurationSection[] children, Type type, object? bound)
     {
-        bool isLocated = bound is not null && bound != Unknown;
-        Type type = isLocated ? bound!.GetType() : declared;
+        // Frameworks bind several classes from one section, add their own defaults and read further keys by hand.
+        bool isFramework = type.Namespace?.StartsWith("Microsoft.", StringComparison.Ordinal) == true;
+        HashSet<string> present = new(children.Select(static child => child.Key), StringComparer.OrdinalIgnoreCase);
         PropertyInfo[] properties = [.. BindableType.PropertiesOf(type)];
-        foreach (PropertyInfo property in properties)
+        int empty = 0;
+        foreach (PropertyInfo property in properties.Where(property => present.Contains(BindableType.KeyOf(property).Split(':')[0])))
         {
-            string child = KeyReads.Combine(key, BindableType.KeyOf(property));
-            if (stored.Keys.ContainsKey(child) || ChildrenOf(child).Any())
-                Visit(child, property.PropertyType, isLocated ? BindableType.ValueOf(property, bound) : Unknown, property.GetSetMethod() is null);
+            object? value = bound == Unknown || (isFramework && !property.PropertyType.IsValueType) ? Unknown : BindableType.ValueOf(property, bound);
+            if (Visit(section.GetSection(BindableType.KeyOf(property)), property.PropertyType, value, property.GetSetMethod() is null))
+                empty++;
         }
 
         string[] names = [.. properties.Select(BindableType.KeyOf)];
-        foreach (string name in ChildrenOf(key).Except(names, StringComparer.OrdinalIgnoreCase).Where(name => !_used.Contains(KeyReads.Combine(key, name))))
+        foreach (IConfigurationSection child in isFramework ? [] : children.ExceptBy(names, static child => child.Key, StringComparer.OrdinalIgnoreCase))
         {
-            // The top level has the keys of the whole application, so only a likely misspelling is reported there.
-            if (Nearest(name, names) is { } nearest)
-                Warn(KeyReads.Combine(key, name), $"matches no property of {type.Name}. Did you mean '{KeyReads.Combine(key, nearest)}'?");
-            else if (key.Length > 0)
-                Warn(KeyReads.Combine(key, name), $"matches no property of {type.Name}.");
+            if (Array.Find(names, name => IsMisspelling(child.Key, name)) is { } meant)
+                Add(new(child.Path, $"matches no property of {type.Name}. Did you mean '{section.GetSection(meant).Path}'?", IsUnknownKey: true));
+        }
+
+        return empty == children.Length;
+    }
+
+    private bool TryBind(IConfigurationSection section, Type type, out object? value)
+    {
+        try
+        {
+            value = _get(section, type);
+            return true;
+        }
+        catch (Exception)
+        {
+            value = null;
+            return false;
         }
     }
 
-    private bool HasContent(string key) =>
-        !string.IsNullOrEmpty(stored.Keys.GetValueOrDefault(key)) || ChildrenOf(key).Any(name => HasContent(KeyReads.Combine(key, name)));
-
-    private IEnumerable<string> ChildrenOf(string key) => stored.ChildrenOf(key.Length == 0 ? null : key);
-
-    private void Warn(string key, string problem) => _warnings.Add(new(key, $"'{key}' {problem}"));
+    /// <returns>False, because a section with a finding is not empty.</returns>
+    private bool Add(BindingFinding finding)
+    {
+        Findings.Add(finding);
+        return false;
+    }
 }

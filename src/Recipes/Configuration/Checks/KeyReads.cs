@@ -9,8 +9,11 @@ internal sealed class KeyReads
 
     public string? Last { get; private set; }
 
-    /// <summary>Whether the children of a section were listed.</summary>
-    public bool HasListed { get; set; }
+    /// <summary>The sections whose children were listed.</summary>
+    public HashSet<string> Listed { get; } = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The outermost paths. Use it only after the last read.</summary>
+    public string[] Roots => field ??= Outermost(Paths);
 
     public static string ParentOf(string path) => ConfigurationPath.GetParentPath(path) ?? "";
 
@@ -27,5 +30,12 @@ internal sealed class KeyReads
 
     public void Add(string path) => Paths.Add(Last = path);
 
-    public string[] Roots() => Outermost(Paths);
+    public bool Touch(ConfigurationValues values) => Array.Exists(Roots, values.Has);
+
+    public bool Reach(string path) => Paths.Contains(path) || Roots.SelectMany(AncestorsOf).Contains(path, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Whether these reads have the same results in two sets of values.</summary>
+    public bool Agree(ConfigurationValues x, ConfigurationValues y) => x == y || (!Paths.Any(path => x.Differs(y, path))
+        && Listed.Select(static path => path.Length == 0 ? null : path)
+            .All(path => x.ChildrenOf(path).ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(y.ChildrenOf(path))));
 }

@@ -6,6 +6,8 @@ using System.Reflection;
 
 namespace Coordination.Recipes;
 
+internal sealed record InvalidMember(string Path, string? Value);
+
 /// <summary>Checks the data annotations of the objects inside an options object. .NET checks only its own properties.</summary>
 [RequiresUnreferencedCode("Inspects the options with reflection.")]
 internal sealed class NestedAnnotations
@@ -13,14 +15,14 @@ internal sealed class NestedAnnotations
     private const int MaxDepth = 64;
 
     private readonly HashSet<object> _visited = new(ReferenceEqualityComparer.Instance);
-    private readonly List<(string Path, string? Value)> _invalid = [];
+    private readonly List<InvalidMember> _invalid = [];
 
     /// <summary>Returns the invalid members, by their paths relative to the options.</summary>
-    public static List<(string Path, string? Value)> Check(object options)
+    public static InvalidMember[] Check(object options)
     {
         var walk = new NestedAnnotations();
         walk.Visit(options, "", depth: 0);
-        return walk._invalid;
+        return [.. walk._invalid];
     }
 
     private static string? TextOf(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture);
@@ -73,8 +75,8 @@ internal sealed class NestedAnnotations
         {
             _invalid.AddRange(BindableType.PropertiesOf(value.GetType())
                 .Where(property => result.MemberNames.Contains(property.Name, StringComparer.Ordinal))
-                .Select(property => (KeyReads.Combine(path, BindableType.KeyOf(property)), TextOf(BindableType.ValueOf(property, value))))
-                .DefaultIfEmpty((path, result.ErrorMessage)));
+                .Select(property => new InvalidMember(KeyReads.Combine(path, BindableType.KeyOf(property)), TextOf(BindableType.ValueOf(property, value))))
+                .DefaultIfEmpty(new(path, result.ErrorMessage)));
         }
     }
 }

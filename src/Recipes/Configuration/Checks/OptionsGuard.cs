@@ -1,188 +1,229 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Options;
-using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
 
-/// <summary>The result of binding one options instance on trial.</summary>
-/// <param name="Options">The bound object, or null if binding or validation failed. The application never gets it.</param>
-internal sealed record OptionsTrial(IChangeToken Token, SnapshotScope Snapshot, KeyReads Reads, object? Options, ConfigurationViolation[] Violations)
-{
-    /// <summary>Whether only the steps of <see cref="EarlySetup"/> ran.</summary>
-    public bool IsPartial { get; init; }
-
-    public SnapshotScope LastValid { get; init; } = Snapshot;
-
-    /// <summary>The snapshot from which the application's objects are bound.</summary>
-    public SnapshotScope InUse { get; init; } = Snapshot;
-}
-
-/// <summary>Binds one options instance on trial after each change, and remembers the last snapshot for which it was valid.</summary>
+/// <summary>Records how the application's own reads of one options instance end, and answers a failed one from the last good values.</summary>
 /// <remarks>
-/// It keeps the snapshot and not the object, because setup code can depend on a request's scope. It takes no lock, because that code can
-/// wait for a service that is reading these options.
+/// It keeps values and not objects, because setup code can depend on a request. It takes no lock, because that code can wait for a
+/// service that is reading these options.
 /// </remarks>
-internal sealed class OptionsGuard(Type type, string name, bool startsPartial, IServiceProvider services)
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The application cannot bind or validate a member that trimming removed.")]
+internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 {
-    private readonly IConfiguration _configuration = services.GetRequiredService<IConfiguration>();
-    private readonly KnownViolations _known = services.GetRequiredService<KnownViolations>();
-    private readonly ILogger _logger = services.RecipesLog();
-    private readonly CancellationToken _started = services.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? default;
-
-    /// <summary>Live options report their own binding and validation errors, and keep their own last valid object.</summary>
-    private readonly bool _isLive = services.GetServices<LiveOptionsBinding>().Any(live => live.Type == type && live.Name == name);
-    private OptionsTrial? _last;
-    private volatile bool _wasRead;
+    /// <summary>The latest success and failure for each set of sections that the setup code reads.</summary>
+    private readonly ConcurrentDictionary<string, OptionsAttempt> _good = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, OptionsFailure> _failed = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _logged = new(StringComparer.Ordinal);
+    private volatile PinnedValues? _refreshed;
 
     public Type Type { get; } = type;
 
-    public string Name { get; } = name;
+    public string Label { get; } = name.Length == 0 ? type.Name : $"{type.Name} '{name}'";
 
-    public OptionsTrial Current
+    public bool IsLive { get; set; }
+
+    public bool ValidatesOnStart { get; set; }
+
+    public ICollection<OptionsAttempt> Successes => _good.Values;
+
+    /// <summary>Returns the object for the application, or throws what its setup code threw.</summary>
+    /// <param name="attempt">The run with the current values.</param>
+    /// <param name="kept">The last valid object of live options.</param>
+    public object Resolve(IOptionsSetup setup, OptionsAttempt attempt, object? kept = null)
     {
-        get
+        OptionsAttempt? good = _good.GetValueOrDefault(SlotOf(attempt));
+        if (attempt.Options is { } same && !IsLive && _failed.IsEmpty && good is { Values.AreLatest: true } && attempt.Values.AreLatest)
+            return same;
+
+        attempt = Validate(setup, attempt);
+        if (attempt is { Error: null, Invalid: [] } || (good is not null && !attempt.IsWorseThan(good)))
+            return Accept(attempt);
+
+        good ??= Successes.Where(other => other.Covers(attempt)).MaxBy(static other => other.Sequence);
+        OptionsAttempt? earlier = kept is not null && good is not null ? good with { Options = kept } : TryEarlierValues(setup, attempt, good);
+        if (earlier is null)
+            return attempt.Error is null ? Accept(attempt) : Fail(setup, attempt, workedBefore: good is not null);
+
+        // IOptions<T> keeps its first object, so one timeout must not leave it with old values.
+        if (attempt.MayBeTransient && _failed.IsEmpty && Run(setup) is var again && !again.IsWorseThan(earlier))
         {
-            OptionsTrial? last = Volatile.Read(ref _last);
-            bool isPartial = startsPartial && !_wasRead && !_started.IsCancellationRequested;
-            if (last is { Token.HasChanged: false, Snapshot.IsLatest: true } && last.IsPartial == isPartial)
-                return last;
+            ConfigurationLog.LogSetupRetried(host.Logger, Label, attempt.Error);
+            return Accept(again);
+        }
 
-            OptionsTrial trial = Try(isPartial) with { IsPartial = isPartial };
-            trial = trial with { Violations = Classify(trial, last) };
-            ConfigurationViolation[] blocking = [.. trial.Violations.Where(_known.Blocks)];
-            if (last is not null && blocking.Length > 0)
-                trial = trial with { LastValid = last.LastValid, InUse = last.LastValid };
-            else if (last is not null && trial.Options is null)
-                trial = trial with { LastValid = last.LastValid };
+        Record(new(attempt with { Options = null }, ReasonOf(setup, attempt, earlier), IsRejection: true, earlier.Values));
+        return earlier.Options!;
+    }
 
-            if (ReferenceEquals(Interlocked.CompareExchange(ref _last, trial, last), last))
-                Log(blocking.ExceptBy(last?.Violations.Select(static old => old.Identity) ?? [], static added => added.Identity, StringComparer.Ordinal));
-            return trial;
+    /// <summary>Returns what is wrong with the current values. It runs no setup code.</summary>
+    public List<OptionsFailure> Failures()
+    {
+        List<OptionsFailure> failures = [.. _failed.Values.Where(failure => IsLive || failure.Attempt.IsCurrent)];
+        foreach (OptionsAttempt good in Successes.Where(good => !failures.Exists(failure => good.Covers(failure.Attempt))))
+        {
+            if (good.IsCurrent)
+                failures.AddRange(good.Invalid.Select(member => new OptionsFailure(good, ReasonOf(member), IsRejection: false)));
+            else if (!IsLive && FindingsOf(good).FirstOrDefault(static finding => finding.Throws) is { } unconvertible)
+                failures.Add(Log(new(good, unconvertible.Error!, IsRejection: true)));
+        }
+
+        if (failures.Count == 0)
+            _logged.Clear();
+        return failures;
+    }
+
+    /// <summary>Returns the findings of a run, with a prediction for the keys that have changed since.</summary>
+    public IEnumerable<BindingFinding> FindingsOf(OptionsAttempt good)
+    {
+        return good.IsCurrent
+            ? good.Findings
+            : good.Findings.Where(finding => !HasChanged(finding)).Concat(Inspect(good with { Values = [] }).Where(HasChanged));
+
+        bool HasChanged(BindingFinding finding) => good.Values.Any(old =>
+            old.Value.Differs(old.Key.Values, finding.Key) || old.Value.Has(finding.Key) != old.Key.Values.Has(finding.Key));
+    }
+
+    /// <summary>Runs setup code again that may have failed by chance, and refreshes the monitor if it now works.</summary>
+    public void Retry()
+    {
+        foreach (KeyValuePair<string, OptionsFailure> failed in _failed.Where(static failed => failed.Value.Attempt is { MayBeTransient: true, IsCurrent: true }))
+        {
+            if (host.WithSetup(Type, setup => Run(setup) is { MayBeTransient: false } again && again.Covers(failed.Value.Attempt)) && _failed.TryRemove(failed))
+                host.Changed(true);
         }
     }
 
-    private string Label => Name.Length == 0 ? Type.Name : $"{Type.Name} '{Name}'";
+    public bool WorksWith(PinnedValues values) => host.WithSetup(Type, setup => Run(setup, values).Error is null);
 
-    /// <summary>Returns a guard for each instance of a type, or none if the application has its own factory for it.</summary>
-    public static OptionsGuard[] AllOf(Type type, IServiceProvider services)
+    /// <summary>Checks options ahead of <c>ValidateOnStart</c>, which itself reports a failure that no earlier values avoid.</summary>
+    public void CheckOnStart(bool hasEarlierValues)
     {
-        try
-        {
-            using IServiceScope scope = services.CreateScope();
-            bool isPartial = services.GetRequiredService<EarlySetup>().IsPartial(type);
-            return [.. FactoryOf(type, isPartial, scope)?.NamesIn(services).Select(name => new OptionsGuard(type, name, isPartial, services)) ?? []];
-        }
-        catch (Exception)
-        {
-            // The setup code cannot be created outside a request, or at all. The options then behave as they do without this library.
-            return [];
-        }
+        ValidatesOnStart = true;
+        if (host.WithSetup(Type, setup => !(hasEarlierValues || setup.HasAsyncValidators) || IsLive || Resolve(setup, Run(setup)) is not null))
+            return;
+
+        ValidatesOnStart = false;
+        _failed.Clear();
     }
 
-    /// <summary>Creates an object for the application.</summary>
-    public TOptions Create<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
-        OptionsFactory<TOptions> factory)
-        where TOptions : class
+    private string SlotOf(OptionsAttempt attempt) => IsLive ? "" : string.Join('\n', attempt.Reads.Roots);
+
+    private OptionsAttempt Run(IOptionsSetup setup, PinnedValues? values = null) => Validate(setup, OptionsAttempt.Run(setup, name, values));
+
+    private OptionsAttempt Validate(IOptionsSetup setup, OptionsAttempt attempt) =>
+        RuntimeFeature.IsDynamicCodeSupported && attempt.Options is { } options && setup.ValidatesAnnotations(name)
+            ? attempt with { Invalid = NestedAnnotations.Check(options) }
+            : attempt;
+
+    private BindingFinding[] Inspect(OptionsAttempt attempt)
     {
-        _wasRead = true;
-        OptionsTrial trial = Current;
-        using var approved = new SnapshotScope(trial.InUse);
-        try
-        {
-            return factory.Create(Name);
-        }
-        catch (Exception e) when (trial.Options is null)
-        {
-            _known.Expect(e);
-            throw;
-        }
-    }
-
-    private static ConfigurationViolation[] Classify(OptionsTrial trial, OptionsTrial? last)
-    {
-        bool readsSameValues = trial.Violations.Length > 0 && last is not null && trial.Snapshot.AgreesWith(last.InUse, trial.Reads.Paths);
-        return [.. trial.Violations.Select(violation => violation with { IsTentative = trial.IsPartial, IsUnrelated = IsUnrelated(violation) })];
-
-        bool IsUnrelated(ConfigurationViolation violation)
-        {
-            // A rule can also depend on other options, so its new failure counts unless it comes from steps that had not run before.
-            bool breaksRule = violation.Error is null or OptionsValidationException;
-            if (!breaksRule)
-                return readsSameValues;
-            if (last?.Violations.FirstOrDefault(old => old.Identity == violation.Identity) is { } same)
-                return same.IsUnrelated;
-            return readsSameValues && last!.IsPartial != trial.IsPartial;
-        }
-    }
-
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their generic code.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "Options that the application uses keep their constructor.")]
-    private static ICheckedOptionsFactory? FactoryOf(Type type, bool isPartial, IServiceScope scope) => scope.ServiceProvider.GetService(
-        isPartial ? typeof(EarlyOptionsFactory<>).MakeGenericType(type) : typeof(IOptionsFactory<>).MakeGenericType(type)) as ICheckedOptionsFactory;
-
-    private OptionsTrial Try(bool isPartial)
-    {
-        IChangeToken token = _configuration.GetReloadToken();
-        var reads = new KeyReads();
-        using var snapshot = new SnapshotScope();
-        ICheckedOptionsFactory? factory = null;
-        try
-        {
-            using IServiceScope scope = services.CreateScope();
-            factory = FactoryOf(Type, isPartial, scope)!;
-            snapshot.Reads = reads;
-            object options = factory.CreateUnchecked(Name);
-            return new(token, snapshot, reads, options, factory.ValidatesAnnotations(Name) ? NestedViolations(options, reads) : []);
-        }
-        catch (Exception e)
-        {
-            bool concernsConfiguration = reads.Last is not null;
-            return new(token, snapshot, reads, Options: null, concernsConfiguration && !_isLive ? Describe(e, reads, factory!) : []);
-        }
-    }
-
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The application already validates these options by reflection.")]
-    private ConfigurationViolation[] NestedViolations(object options, KeyReads reads)
-    {
-        if (!RuntimeFeature.IsDynamicCodeSupported)
+        if (!RuntimeFeature.IsDynamicCodeSupported || !host.Providers().Any(provider => attempt.Reads.Touch(attempt.Values.Of(provider))))
             return [];
 
-        string[] sections = reads.Roots();
-        return
-        [
-            .. NestedAnnotations.Check(options).Select(invalid => new ConfigurationViolation(
-                $"{Label} {invalid.Path} {invalid.Value}", sections, $"{Label} failed validation: {invalid.Path} is invalid.")),
-        ];
+        using var scope = new SnapshotScope(attempt.Values);
+        return BindingInspector.Inspect(host.Configuration!, Type, attempt.Reads, attempt.Options);
     }
 
-    private ConfigurationViolation[] Describe(Exception error, KeyReads reads, ICheckedOptionsFactory factory)
+    private OptionsAttempt? TryEarlierValues(IOptionsSetup setup, OptionsAttempt attempt, OptionsAttempt? good)
     {
-        // The logging filters name only the value in their error, and fail as soon as they have read it.
-        bool isLogLevel = Type == typeof(LoggerFilterOptions) && error.Message.EndsWith("' is not supported.", StringComparison.Ordinal);
-        string reason = isLogLevel
-            ? $"{reads.Last} is not a log level. Use one of {string.Join(", ", Enum.GetNames<LogLevel>())}."
-            : ConfigurationRejection.OfOptions(Label, ConfigurationRejection.WithoutValue(error), factory.FixedMessages);
-        IEnumerable<string> failures = (error as OptionsValidationException)?.Failures ?? [];
-        string[] sections = reads.Roots();
-        return
-        [
-            .. failures.DefaultIfEmpty(error.Message)
-                .Select(failure => new ConfigurationViolation($"{Label} {failure}", sections, reason) { Error = error }),
-        ];
-    }
+        // These values have worked, so they are not the cause.
+        if (good is not null && good.AgreesWith(attempt.Values))
+            return null;
 
-    private void Log(IEnumerable<ConfigurationViolation> violations)
-    {
-        foreach (ConfigurationViolation violation in violations.DistinctBy(static violation => violation.Reason, StringComparer.Ordinal))
+        List<OptionsAttempt> failed = [attempt];
+        foreach (PinnedValues values in host.EarlierValues(good).Where(values => !failed.Exists(known => known.AgreesWith(values))))
         {
-            // The error can quote the value, so it is logged only if the reason does not explain the problem.
-            bool needsError = violation.Reason.Contains(ConfigurationRejection.SeeLog, StringComparison.Ordinal);
-            ConfigurationLog.LogInvalidOptions(_logger, Label, InstanceReport.Clean(violation.Reason), needsError ? violation.Error : null);
+            OptionsAttempt earlier = Run(setup, values);
+            if (attempt.IsWorseThan(earlier))
+                return earlier;
+
+            // A dependency is down, and each further run could wait for its timeout.
+            if (earlier.MayBeTransient && failed.Count > 2)
+                break;
+            failed.Add(earlier);
         }
+
+        return null;
+    }
+
+    private object Accept(OptionsAttempt attempt)
+    {
+        string slot = SlotOf(attempt);
+        OptionsAttempt? before = _good.GetValueOrDefault(slot);
+        bool isNew = before is null ? _good.Count < OptionsGuards.Capacity : IsLive || !before.Values.AreLatest;
+        if (isNew)
+            _good[slot] = attempt with { Options = null, Findings = Inspect(attempt) };
+
+        bool hasRecovered = false;
+        foreach ((string key, OptionsFailure failure) in _failed)
+        {
+            bool isDisproved = attempt.Covers(failure.Attempt) && failure.Attempt.AgreesWith(attempt.Values);
+            if (IsLive || isDisproved || !failure.Attempt.IsCurrent)
+                isNew |= _failed.TryRemove(new(key, failure));
+            hasRecovered |= isDisproved && failure.Attempt.MayBeTransient;
+        }
+
+        // Refresh once for each change, because setup code that needs a request fails again in every refresh.
+        bool refreshes = hasRecovered && !ChangeWorker.IsCurrentThread && _refreshed is not { AreLatest: true };
+        if (refreshes)
+            _refreshed = attempt.Values;
+        if (isNew)
+            host.Changed(refreshes);
+        return attempt.Options!;
+    }
+
+    private object Fail(IOptionsSetup setup, OptionsAttempt attempt, bool workedBefore)
+    {
+        // A rule can depend on other options, which earlier values do not bring back.
+        bool preventsStart = IsLive || (ValidatesOnStart && workedBefore && attempt.Error is OptionsValidationException);
+        if (preventsStart || !attempt.MayBeTransient || ChangeWorker.IsCurrentThread)
+            Record(new(attempt, ReasonOf(setup, attempt, earlier: null), preventsStart));
+
+        // A host cannot even report an error without loggers, so they skip the stored keys that they cannot read.
+        OptionsAttempt rest = attempt;
+        while (DotNetInternals.IsLogging(Type) && rest is { Error: not null, Reads.Last: { } key }
+            && rest.Values.FirstOrDefault(pinned => pinned.Value.Keys.ContainsKey(key)) is { Key: not null } source)
+        {
+            rest = Run(setup, new(rest.Values) { [source.Key] = source.Value.Without(key) });
+        }
+
+        host.Reported.TryAdd(attempt.Error!, null);
+        if (rest.Options is null)
+            ExceptionDispatchInfo.Throw(attempt.Error!);
+        return rest.Options;
+    }
+
+    private void Record(OptionsFailure failure)
+    {
+        string slot = SlotOf(failure.Attempt);
+        OptionsFailure? before = _failed.GetValueOrDefault(slot);
+        if (before is null && _failed.Count >= OptionsGuards.Capacity)
+            return;
+
+        _failed[slot] = failure;
+        if (failure.InUse is not null || (failure.IsRejection && !IsLive))
+            Log(failure);
+        if (before is not { Attempt.IsCurrent: true } || before.Reason != failure.Reason || before.IsRejection != failure.IsRejection)
+            host.Changed(false);
+    }
+
+    private string ReasonOf(InvalidMember member) => $"{Label} failed validation: {member.Path} is invalid.";
+
+    private string ReasonOf(IOptionsSetup setup, OptionsAttempt attempt, OptionsAttempt? earlier) => attempt.Error is { } error
+        ? DotNetInternals.ConversionError(error, attempt.Reads)?.Message ?? ConfigurationRejection.OfOptions(Label, error, setup.FixedMessages)
+        : ReasonOf(attempt.Invalid.Except(earlier!.Invalid).First());
+
+    private OptionsFailure Log(OptionsFailure failure)
+    {
+        // The error can quote the value, so plain options log it only if the reason does not explain the problem.
+        bool needsError = IsLive || failure.Reason.Contains(ConfigurationRejection.SeeLog, StringComparison.Ordinal);
+        Exception? error = needsError && failure.Attempt.Error is { } thrown ? DotNetInternals.ConversionError(thrown) ?? thrown : null;
+        if (_logged.TryAdd(failure.Reason, ""))
+            ConfigurationLog.LogInvalidOptions(host.Logger, Label, InstanceReport.Clean(IsLive && error is not null ? error.Message : failure.Reason), error);
+        return failure;
     }
 }

@@ -18,8 +18,11 @@ internal sealed class ConfigurationRegistration
     /// <summary>The host's client, once the host is built. The source does not dispose it.</summary>
     public ICoordinationClient? Client { get; set; }
 
-    /// <summary>The host that uses the source, once it is built.</summary>
-    public HostConfiguration? Host { get; set; }
+    /// <summary>Returns what the application makes of the current values. Null until a host has chosen the values to start with.</summary>
+    public Func<ConfigurationVerdict>? Evaluate { get; set; }
+
+    /// <summary>Connects a provider that is created after the host was built.</summary>
+    public Action<CoordinationConfigurationProvider>? Adopt { get; set; }
 
     /// <summary>Whether the server starts empty and discards its data, as the embedded server of a test does.</summary>
     public bool HasTemporaryServer { get; set; }
@@ -38,7 +41,7 @@ internal sealed class ConfigurationRegistration
     public EarlyReads? EarlyReads { get; set; }
 
     /// <summary>The undisposed providers. <c>IConfigurationRoot.Providers</c> omits a provider that is wrapped in another.</summary>
-    public ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
+    public ConcurrentDictionary<CoordinationConfigurationProvider, object?> Providers { get; } = new();
 
     /// <summary>Returns how long the first load can block.</summary>
     public TimeSpan FirstTimeout(TimeSpan configured)

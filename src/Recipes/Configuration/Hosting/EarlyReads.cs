@@ -30,13 +30,13 @@ internal sealed class EarlyReads(IConfiguration configuration)
         foreach (string key in _keys.Keys)
             _keys[key] = configuration[key];
 
-        HashSet<string?> parents = new(_keys.Keys.Select(ConfigurationPath.GetParentPath), StringComparer.OrdinalIgnoreCase);
+        ILookup<string, string> read = _keys.Keys.ToLookup(KeyReads.ParentOf, static key => ConfigurationPath.GetSectionKey(key), StringComparer.OrdinalIgnoreCase);
         foreach ((string section, HashSet<string> children) in _sections)
         {
             children.UnionWith(configuration.GetSection(section).GetChildren().Select(static child => child.Key));
 
-            // GetRequiredSection and Exists list a section only to see that it is not empty. More keys do not change that.
-            if (children.Count > 0 && !parents.Contains(section))
+            // More keys matter only to code that read exactly the children that it found, and not to Exists or to reads by name.
+            if (!children.SetEquals(read[section]))
                 _sections.TryRemove(section, out _);
         }
     }

@@ -16,7 +16,7 @@ internal static class HostClient
         try
         {
             source.ConnectionString = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString()).ConnectionString;
-            registration.Client = services.GetRequiredKeyedService<ICoordinationClient>(key);
+            registration.Client = services.OfClient<ICoordinationClient>(key);
         }
         catch (Exception e) when (registration.Tool is not null)
         {
@@ -28,7 +28,7 @@ internal static class HostClient
         if (source.ConnectionString.Length > 0)
             return null;
 
-        ICoordinationEndpoint? server = services.GetKeyedService<ICoordinationEndpoint>(key) ?? services.GetService<ICoordinationEndpoint>();
+        ICoordinationEndpoint? server = (key is null ? null : services.GetKeyedService<ICoordinationEndpoint>(key)) ?? services.GetService<ICoordinationEndpoint>();
         if (registration.Tool is not null)
         {
             registration.Offline = new InvalidOperationException(server is null

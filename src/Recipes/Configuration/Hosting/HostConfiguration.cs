@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Coordination.Client;
+using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
@@ -14,17 +15,21 @@ namespace Coordination.Recipes;
 internal sealed class HostConfiguration(IServiceProvider services) : IHealthCheck, IDisposable
 {
     private const string HealthCheckName = "coordination-configuration";
+    private const int MaxRetrySeconds = 30;
 
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
 
     /// <summary>The sources that <c>AddConfiguration</c> added. The configuration does not list a provider that another one wraps.</summary>
     private readonly CoordinationConfigurationSource[] _sources = [.. services.GetServices<AddedSource>().Select(static added => added.Source)];
     private readonly IConfiguration? _configuration = services.GetService<IConfiguration>();
-    private volatile ConfigurationVerdict? _verdict;
+    private readonly OptionsGuards _guards = services.GetRequiredService<OptionsGuards>();
+    private readonly CancellationTokenSource _stop = new();
     private IDisposable? _changes;
+    private volatile bool _hasStarted;
+    private int _isRetrying;
 
-    /// <summary>Null until the host has chosen the values to start with.</summary>
-    public ConfigurationVerdict? Verdict => _verdict;
+    /// <summary>Use it only after the first load, because it creates the services of the options' setup code.</summary>
+    private LiveOptions[] Live => field ??= [.. services.GetServices<LiveOptionsBinding>().Select(binding => binding.Resolve(services))];
 
     private IEnumerable<CoordinationConfigurationProvider> Providers =>
         _sources.SelectMany(static source => source.Registration.Providers.Keys).Union(FindIn(_configuration));
@@ -56,16 +61,14 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             return;
 
         services.AddCoordinationLiveOptions();
-        services.TryAddSingleton(new KnownViolations());
-        services.AddSingleton(provider => new EarlySetup(services, provider));
-        services.AddTransient(typeof(EarlyOptionsFactory<>));
-        services.AddSingleton<IConfigurationCheck>(static provider => provider.GetRequiredService<OptionsChecks>().Start());
+        LiveOptionsFactory<LoggerFilterOptions>.AddTo(services);
+        services.AddSingleton<IStartupServices>(static provider => new StartupLoggers(provider));
         services.AddSingleton(static provider => new HostConfiguration(provider));
         services.AddHealthChecks().Add(
             new(HealthCheckName, static provider => provider.GetRequiredService<HostConfiguration>(), HealthStatus.Degraded, tags: null));
 
         // Wrap the IHost factory, so that the configuration loads when Build() resolves IHost. By then the client's registration is final,
-        // and application code, hosted services and ValidateOnStart have not read any options yet.
+        // and no logger or options object of the application exists yet.
         if (services.LastOrDefault(static service => service.ServiceType == typeof(IHost) && !service.IsKeyedService) is
             { ImplementationFactory: { } createHost } host)
         {
@@ -73,27 +76,23 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }
     }
 
-    /// <summary>Connects a provider to the host's log and starts its status reports. This method is idempotent.</summary>
-    public void Adopt(CoordinationConfigurationProvider provider)
+    public void Dispose()
     {
-        if (_verdict is null)
-            return;
-
-        provider.Log.Attach(services.RecipesLog());
-        provider.Review();
-        provider.StartReporting(provider.Source.ApplicationName ?? _application);
+        _changes?.Dispose();
+        _stop.Cancel();
     }
-
-    public void Dispose() => _changes?.Dispose();
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         // Error details can quote secret values, so they appear only in the log and not in the health check result.
+        ConfigurationVerdict verdict = Evaluate();
         string[] problems =
         [
             .. Providers.Where(static provider => provider.IsStale)
                 .Select(static provider => $"The latest configuration under {provider.Source.Root} could not be loaded."),
-            .. (_verdict ?? CreateVerdict()).Problems(),
+            .. verdict.Rejections.Select(static failure => $"A configuration change was rejected. {failure.Reason}").Distinct(StringComparer.Ordinal),
+            .. Providers.Where(provider => provider.IsBlocked || verdict.HasListenerFailed(provider)).Select(static provider =>
+                $"A change listener {(provider.IsBlocked ? "is blocked" : "failed")} on the latest configuration under {provider.Source.Root}."),
         ];
         return Task.FromResult(problems.Length == 0
             ? HealthCheckResult.Healthy("The configuration is loaded and valid.")
@@ -119,77 +118,114 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         return createHost(provider);
     }
 
-    private static void WhilePaused(CoordinationConfigurationProvider[] providers, Action action)
-    {
-        if (providers is [var first, .. var others])
-            first.WhilePaused(() => WhilePaused(others, action));
-        else
-            action();
-    }
-
     private void Load()
     {
-        CoordinationConfigurationProvider[] all = [.. Providers];
-        CoordinationConfigurationProvider[] waiting = [.. all.Where(static provider => provider.Registration.UsesHostClient)];
+        var loggers = (StartupLoggers)services.GetRequiredService<IStartupServices>();
+        loggers.Defer();
+        (_guards.Logger, _guards.Providers) = (services.RecipesLog(), () => Providers);
+        try
+        {
+            LoadSources();
+            if (StartingValues.RequireLiveOptions(_guards, Live) is { } invalid && BuildTool.Current is null)
+                throw invalid;
+            StartingValues.PreferValidFiles(_guards);
+        }
+        finally
+        {
+            loggers.Attach();
+        }
+
+        // Creating the loggers has checked the log levels.
+        StartingValues.PreferValidFiles(_guards);
+        (_guards.Changed, _guards.Starting) = (RequestReview, OnStarting);
+        if (_configuration is not null)
+            _changes = ChangeToken.OnChange(_configuration.GetReloadToken, () => RequestReview(notify: false));
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() => OnStarting([]));
+        foreach (CoordinationConfigurationProvider provider in Providers)
+            Adopt(provider);
+    }
+
+    private void LoadSources()
+    {
+        CoordinationConfigurationProvider[] waiting = [.. Providers.Where(static provider => provider.Registration.UsesHostClient)];
         Array.ForEach(_sources, static source => source.Registration.EarlyReads?.Stop());
         Array.ForEach(_sources, static source => source.Registration.EarlyReads?.CaptureValues());
 
-        // Values that were loaded immediately are unchecked. An invalid log level among them would keep the logger from being created.
+        // Values that were loaded immediately can come from a server that a test has replaced since.
         foreach (CoordinationConfigurationProvider provider in waiting.Where(static provider => provider.Registration.Immediate is not null))
             provider.Values = ConfigurationValues.Empty;
 
         Array.ForEach(_sources, Connect);
-        foreach (CoordinationConfigurationProvider provider in all)
-        {
-            provider.Log.Attach(services.RecipesLog());
-            provider.Registration.Host = this;
-        }
-
+        foreach (CoordinationConfigurationProvider provider in Providers)
+            provider.Log.Attach(_guards.Logger);
+        _guards.Configuration = _configuration;
         Array.ForEach(waiting, static provider => provider.Load());
-
-        // A change that arrived in between would count as a violation that the host started with.
-        WhilePaused(waiting, () => ChooseValues(waiting));
-        if (_configuration is not null)
-            _changes = ChangeToken.OnChange(_configuration.GetReloadToken, OnChanged);
-        Array.ForEach(all, Adopt);
     }
 
     private void Connect(CoordinationConfigurationSource source)
     {
         ConfigurationRegistration registration = source.Registration;
-        registration.Host = this;
         HostClient.Connect(services, source, registration)?.EnsureStarted();
         if (registration is { Immediate.Error: { } error, HasTemporaryServer: false })
             ExceptionDispatchInfo.Throw(error);
         registration.Immediate = null;
     }
 
-    private void ChooseValues(CoordinationConfigurationProvider[] providers)
+    /// <summary>Connects a provider to the host's log and checks, and starts its status reports. This method is idempotent.</summary>
+    private void Adopt(CoordinationConfigurationProvider provider)
     {
-        ConfigurationVerdict verdict = CreateVerdict();
-        StartingValues.Choose(providers, verdict);
-        if (BuildTool.Current is null && verdict.StartupError() is { } invalid)
-            throw invalid.Error;
-
-        services.GetRequiredService<KnownViolations>().StartWith(verdict.Violations());
-        _verdict = verdict;
-        verdict.Started.Register(OnChanged);
+        (provider.Registration.Evaluate, provider.Registration.Adopt) = (Evaluate, Adopt);
+        provider.Log.Attach(_guards.Logger);
+        provider.Review();
+        provider.StartReporting(provider.Source.ApplicationName ?? _application);
     }
 
-    /// <summary>Call it only after the first load, because the setup code of options may read the configuration.</summary>
-    private ConfigurationVerdict CreateVerdict() => new(
-        [.. services.GetServices<ILiveOptions>()],
-        [.. services.GetServices<IConfigurationCheck>()],
-        services.GetRequiredService<KnownViolations>(),
-        () => Providers)
+    private void OnStarting(OptionsGuard[] validated)
     {
-        Started = services.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? default,
-    };
+        if (_hasStarted)
+            return;
 
-    private void OnChanged()
+        bool hasEarlierValues = Providers.Any(static provider => provider.FileValues?.KeysThatDiffer(provider.Values).Any() == true);
+        Array.ForEach(validated, guard => guard.CheckOnStart(hasEarlierValues));
+        if (validated.Length > 0 && !Providers.Any(static provider => provider.State.HasChanged))
+            StartingValues.PreferValidFiles(_guards);
+        _hasStarted = true;
+        RequestReview(notify: false);
+    }
+
+    private ConfigurationVerdict Evaluate()
+    {
+        // The health check must not wait for setup code that is blocked.
+        if (ChangeWorker.IsCurrentThread || !Providers.Any(static provider => provider.IsBlocked))
+            Array.ForEach(Live, static options => options.Refresh());
+
+        bool isProvisional = !_hasStarted;
+        var verdict = new ConfigurationVerdict(_guards) { IsProvisional = isProvisional };
+        if (ChangeWorker.IsCurrentThread && NeedsRetry(verdict) && Interlocked.Exchange(ref _isRetrying, 1) == 0)
+            _ = RetryAsync(Providers.First().Source.Time);
+        return verdict;
+    }
+
+    private static bool NeedsRetry(ConfigurationVerdict verdict) => verdict.Failures.Any(static failure => failure.Attempt.MayBeTransient);
+
+    private async Task RetryAsync(TimeProvider time)
+    {
+        await LeaveContext.Now();
+        for (int seconds = 1; NeedsRetry(new(_guards)); seconds = Math.Min(2 * seconds, MaxRetrySeconds))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(seconds), time, _stop.Token);
+            foreach (OptionsGuard guard in _guards.All)
+                guard.Retry();
+        }
+
+        Volatile.Write(ref _isRetrying, 0);
+        RequestReview(notify: false);
+    }
+
+    private void RequestReview(bool notify)
     {
         foreach (CoordinationConfigurationProvider provider in Providers)
-            provider.OnConfigurationChanged();
+            provider.RequestReview(notify);
     }
 
     private sealed record AddedSource(CoordinationConfigurationSource Source);

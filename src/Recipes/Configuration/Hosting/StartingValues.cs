@@ -1,63 +1,44 @@
 namespace Coordination.Recipes;
 
-/// <summary>Chooses between the server's values and the fallback file at startup, when there are no earlier valid options to keep.</summary>
+/// <summary>Chooses between the server's values and the fallback file while the host is built and started.</summary>
 internal static class StartingValues
 {
-    /// <param name="providers">The providers, which must be paused.</param>
-    public static void Choose(IEnumerable<CoordinationConfigurationProvider> providers, ConfigurationVerdict verdict)
+    /// <summary>Gives up one source after another, the likeliest cause first, until all live options have a valid object.</summary>
+    /// <returns>Why the host cannot start, or null.</returns>
+    public static Exception? RequireLiveOptions(OptionsGuards guards, LiveOptions[] live)
     {
-        CoordinationConfigurationProvider[] loaded = [.. providers.Where(UsesServer)];
-        foreach (CoordinationConfigurationProvider provider in loaded)
-            RejectIfHostCannotStart(provider, verdict);
-
-        // The last rejection made the options valid, so the earlier ones may have been unnecessary.
-        foreach (CoordinationConfigurationProvider provider in loaded.Where(static provider => !UsesServer(provider)).SkipLast(1).ToArray())
+        while (live.Select(static options => options.Refresh()).FirstOrDefault(static error => error is not null) is { } error)
         {
-            provider.RestoreFirstLoad();
-            RejectIfHostCannotStart(provider, verdict);
+            var verdict = new ConfigurationVerdict(guards);
+            CoordinationConfigurationProvider? cause = guards.Providers()
+                .Where(static provider => UsesServer(provider) && (provider.FileValues is not null || provider.Source.Optional))
+                .MaxBy(provider => (WorksWithFile(guards, provider), verdict.RejectionOf(provider) is not null));
+            if (cause is null)
+                return error;
+            cause.RejectFirstLoad(cause.Values, error, verdict.RejectionOf(cause)?.Reason ?? ConfigurationRejection.SeeLog);
         }
 
-        foreach (CoordinationConfigurationProvider provider in loaded.Where(UsesServer))
-            RejectIfFileIsBetter(provider, verdict);
-        foreach (CoordinationConfigurationProvider provider in loaded.Where(static provider => !UsesServer(provider)))
-            provider.AnnounceStartWithout(provider.State.Failure!);
+        return null;
     }
 
-    private static bool UsesServer(CoordinationConfigurationProvider provider) => provider.State.Origin == ConfigurationOrigin.Server;
-
-    private static void RejectIfHostCannotStart(CoordinationConfigurationProvider provider, ConfigurationVerdict verdict)
+    /// <summary>Uses the file of a source whose values were rejected, unless it breaks options that the host needs in order to start.</summary>
+    public static void PreferValidFiles(OptionsGuards guards)
     {
-        if (verdict.StartupError() is not { } invalid)
-            return;
+        foreach (CoordinationConfigurationProvider provider in guards.Providers().Where(UsesServer))
+        {
+            if (provider.FileValues is not { } file || new ConfigurationVerdict(guards).RejectionOf(provider) is not { Attempt.MayBeTransient: false } rejection)
+                continue;
 
-        ConfigurationValues? file = provider.ReadFallback();
-        if (file is not null || provider.Source.Optional)
-            provider.RejectFirstLoad(file, invalid.Error, invalid.Rejection);
+            ConfigurationValues rejected = rejection.Attempt.Values.Of(provider);
+            if (!rejection.Attempt.Reads.Agree(rejected, file) && provider.Source.ValidationError(file) is null && WorksWithFile(guards, provider))
+                provider.RejectFirstLoad(rejected, new InvalidDataException(rejection.Reason), rejection.Reason);
+        }
     }
 
-    /// <summary>The file is better if it avoids a violation, and breaks no options that work with the server's values.</summary>
-    private static void RejectIfFileIsBetter(CoordinationConfigurationProvider provider, ConfigurationVerdict verdict)
-    {
-        ConfigurationViolation[] withServer = verdict.Violations();
-        if (withServer.Length == 0)
-            return;
+    private static bool UsesServer(CoordinationConfigurationProvider provider) =>
+        provider is { Registration.UsesHostClient: true, State.Origin: ConfigurationOrigin.Server };
 
-        ConfigurationValues? file = provider.ReadFallback();
-        if (file is null || provider.Source.ValidationError(file) is not null)
-            return;
-
-        Reject(withServer[0]);
-        ConfigurationViolation[] withFile = verdict.Violations();
-        bool breaksOptions = verdict.StartupError() is not null || Except(withFile, withServer).Any(static added => added.Error is not null);
-        ConfigurationViolation? avoided = Except(withServer, withFile).FirstOrDefault();
-        if (breaksOptions || avoided is null)
-            provider.RestoreFirstLoad();
-        else if (avoided != withServer[0])
-            Reject(avoided);
-
-        void Reject(ConfigurationViolation violation) => provider.RejectFirstLoad(file, new InvalidDataException(violation.Reason), violation.Reason);
-    }
-
-    private static IEnumerable<ConfigurationViolation> Except(ConfigurationViolation[] first, ConfigurationViolation[] second) =>
-        first.ExceptBy(second.Select(static violation => violation.Identity), static violation => violation.Identity, StringComparer.Ordinal);
+    private static bool WorksWithFile(OptionsGuards guards, CoordinationConfigurationProvider provider) => guards.All
+        .Where(static guard => guard.IsLive || guard.ValidatesOnStart)
+        .All(guard => guard.WorksWith(new() { [provider] = provider.FileValues ?? ConfigurationValues.Empty }));
 }

@@ -44,4 +44,10 @@ public sealed record ConfigurationInstance
     /// Gets the stored keys that probably do not have their intended effect in this instance. Versions before 0.3.0 report none.
     /// </summary>
     public IReadOnlyList<ConfigurationWarning> Warnings { get; init; } = [];
+
+    /// <summary>Gets the last 50 changed keys from which the instance has created no options. Versions before 0.4.0 report none.</summary>
+    public IReadOnlyList<string> NotChecked { get; init; } = [];
+
+    /// <summary>Gets the zxid of the last configuration that a rejecting instance could use, or <see langword="null"/> if it is not known.</summary>
+    public long? LastGoodZxid { get; init; }
 }

@@ -11,29 +11,12 @@ internal static class ConfigurationRejection
 {
     public const string SeeLog = "See the instance's log.";
 
-    private const string ConversionStart = "Failed to convert configuration value";
-
-    /// <summary>Creates a binding error whose message contains no value, and can therefore be reported.</summary>
-    public static InvalidOperationException Unbindable(string message) => new UnbindableException(message);
-
     public static string WithArticle(string type) => (type[0] is 'A' or 'E' or 'I' or 'O' ? "an " : "a ") + type;
-
-    /// <summary>
-    /// Removes the value from a conversion error. The binder's message and its inner exception both quote the value, which may be a secret.
-    /// </summary>
-    public static Exception WithoutValue(Exception error)
-    {
-        int at = error.Message.LastIndexOf(" at '", StringComparison.Ordinal);
-        return error.Message.StartsWith(ConversionStart, StringComparison.Ordinal) && at >= ConversionStart.Length
-            ? Unbindable(ConversionStart + error.Message[at..])
-            : error;
-    }
 
     /// <summary>Describes why options failed binding or validation.</summary>
     /// <param name="fixedMessages">The validation messages that are constant, and therefore cannot contain a configuration value.</param>
     public static string OfOptions(string options, Exception error, IEnumerable<string> fixedMessages) => error switch
     {
-        UnbindableException => error.Message,
         OptionsValidationException invalid => $"{options} failed validation: " + string.Join(' ', invalid.Failures
             .Select(failure => fixedMessages.Contains(failure, StringComparer.Ordinal) ? failure : OfAnnotation(failure, invalid.OptionsType))
             .Distinct(StringComparer.Ordinal)),
@@ -42,7 +25,7 @@ internal static class ConfigurationRejection
 
     /// <summary>Describes why the <c>Validate</c> delegate of a source rejected the values.</summary>
     public static string OfValidate(Exception thrown) =>
-        WithoutValue(thrown) is UnbindableException error ? error.Message : $"The source's Validate delegate rejected the values. {SeeLog}";
+        DotNetInternals.ConversionError(thrown)?.Message ?? $"The source's Validate delegate rejected the values. {SeeLog}";
 
     /// <summary>Describes a load failure that the znodes' content caused. Returns null for any other failure, such as an outage.</summary>
     public static string? OfLoad(Exception error) => error switch
@@ -53,18 +36,9 @@ internal static class ConfigurationRejection
         _ => null,
     };
 
-    /// <summary>
-    /// Extracts only the member names from a data annotation's failure message. The application can customize the rest, so it may contain a
-    /// value.
-    /// </summary>
-    private static string OfAnnotation(string failure, Type options)
-    {
-        string[] parts = failure.Split('\'', 5);
-        return parts is ["DataAnnotation validation failed for ", var type, " members: ", { Length: > 0 } members, _]
-            && type.StartsWith(options.Name, StringComparison.Ordinal) && members.All(static c => char.IsLetterOrDigit(c) || c is '_' or ',')
-            ? $"{members} is invalid."
-            : SeeLog;
-    }
-
-    private sealed class UnbindableException(string message) : InvalidOperationException(message);
+    private static string OfAnnotation(string failure, Type options) =>
+        DotNetInternals.InvalidMembers(failure, options) is { } members ? $"{members} is invalid." : SeeLog;
 }
+
+/// <summary>A binding error whose message contains no value, and can therefore be reported.</summary>
+internal sealed class UnbindableException(string message) : InvalidOperationException(message);

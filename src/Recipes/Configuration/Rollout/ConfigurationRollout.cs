@@ -211,6 +211,8 @@ public sealed class ConfigurationRollout
             State = state,
             Reason = reason,
             Warnings = InstanceReport.Clean(Report?.Warnings),
+            NotChecked = InstanceReport.Clean(Report?.NotChecked),
+            LastGoodZxid = Report?.LastGoodZxid,
         };
     }
 }

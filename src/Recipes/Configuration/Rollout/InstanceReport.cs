@@ -20,10 +20,12 @@ internal sealed record InstanceReport(
     IReadOnlyDictionary<string, long> Zxids,
     string? Rejection = null,
     bool ReadFailed = false,
-    IReadOnlyList<ConfigurationWarning?>? Warnings = null)
+    IReadOnlyList<ConfigurationWarning?>? Warnings = null,
+    IReadOnlyList<string?>? NotChecked = null,
+    long? LastGoodZxid = null)
 {
+    public const int MaxListed = 50;
     private const int MaxTextLength = 500;
-    private const int MaxWarnings = 50;
 
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
     public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
@@ -36,10 +38,12 @@ internal sealed record InstanceReport(
     public static ConfigurationWarning[] Clean(IEnumerable<ConfigurationWarning?>? warnings)
     {
         ConfigurationWarning[] all = [.. warnings?.OfType<ConfigurationWarning>() ?? []];
-        if (all.Length > MaxWarnings)
-            all = [.. all[..(MaxWarnings - 1)], new("", Invariant($"The instance's log has {all.Length - MaxWarnings + 1} more warnings."))];
+        if (all.Length > MaxListed)
+            all = [.. all[..(MaxListed - 1)], new("", Invariant($"The instance's log has {all.Length - MaxListed + 1} more warnings."))];
         return [.. all.Select(static warning => new ConfigurationWarning(Clean(warning.Key), Clean(warning.Message)))];
     }
+
+    public static string[] Clean(IEnumerable<string?>? keys) => [.. keys?.OfType<string>().Take(MaxListed).Select(Clean) ?? []];
 
     /// <returns>Null if the data is not a report.</returns>
     public static InstanceReport? TryParse(ReadOnlySpan<byte> data)
@@ -55,7 +59,35 @@ internal sealed record InstanceReport(
         }
     }
 
-    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, InstanceReportJson.Default.InstanceReport);
+    /// <summary>Avoids the serializer, whose first use would add to the start of every application.</summary>
+    public byte[] ToJson()
+    {
+        using var stream = new MemoryStream();
+        using var json = new Utf8JsonWriter(stream);
+        json.WriteStartObject();
+        json.WriteString("application", Application);
+        json.WriteString("host", Host);
+        json.WriteNumber("processId", ProcessId);
+        json.WriteNumber("layout", (int)Layout);
+        json.WriteStartObject("zxids");
+        foreach (string subtree in Zxids.Keys)
+            json.WriteNumber(subtree, Zxids[subtree]);
+        json.WriteEndObject();
+        json.WriteString("rejection", Rejection);
+        json.WriteBoolean("readFailed", ReadFailed);
+        json.WriteStartArray("warnings");
+        foreach (ConfigurationWarning warning in Clean(Warnings))
+            JsonSerializer.Serialize(json, warning, InstanceReportJson.Default.ConfigurationWarning);
+        json.WriteEndArray();
+        json.WriteStartArray("notChecked");
+        Array.ForEach(Clean(NotChecked), json.WriteStringValue);
+        json.WriteEndArray();
+        if (LastGoodZxid is { } zxid)
+            json.WriteNumber("lastGoodZxid", zxid);
+        json.WriteEndObject();
+        json.Flush();
+        return stream.ToArray();
+    }
 }
 
 [JsonSerializable(typeof(InstanceReport))]

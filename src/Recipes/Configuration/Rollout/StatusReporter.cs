@@ -49,13 +49,13 @@ internal sealed class StatusReporter(
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         using var loop = new BackgroundLoop(
-            client, source.Time, $"Reporting the status of {source.Root}", e => log.ReportFailed(source.Root, _path.Parent.Value, e));
+            client, source.Time, $"Reporting the status of {source.Root}", e => ConfigurationLog.LogReportFailed(log.Logger, source.Root, _path.Parent.Value, e));
         try
         {
             using IDisposable sessions = client.SessionChanges.Subscribe(_ => Wake(), static _ => { }, Dispose);
             await foreach (bool _ in _wake.Reader.ReadAllAsync(_stop.Token))
             {
-                // Building the report takes a lock that is held while change listeners run, so leave the client's I/O thread first.
+                // Building the report reads the application's other sources, so leave the client's I/O thread first.
                 await Task.Yield();
                 if (await loop.RetryAsync(AttemptAsync, _stop.Token))
                     await Task.Delay(Interval, source.Time, _stop.Token);
@@ -105,7 +105,7 @@ internal sealed class StatusReporter(
         {
             _sent = (data, session);
             if (!_hasWarned)
-                log.ReportFailed(source.Root, _path.Parent.Value, e);
+                ConfigurationLog.LogReportFailed(log.Logger, source.Root, _path.Parent.Value, e);
             _hasWarned = true;
         }
 

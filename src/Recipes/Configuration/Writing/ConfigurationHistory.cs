@@ -114,6 +114,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 Number = number--,
                 Kind = ConfigurationRevisionKind.Change,
                 Time = DateTimeOffset.FromUnixTimeMilliseconds(entry.Origin?.Time ?? znode.Stat.Ctime),
+                Zxid = entry.Origin?.Zxid ?? znode.Stat.Czxid,
                 Author = entry.Author,
                 Message = entry.Message,
                 Keys = entry.Keys,

@@ -25,6 +25,9 @@ public sealed record ConfigurationRevision
     /// <summary>Gets the time of the change, by the server's clock.</summary>
     public DateTimeOffset? Time { get; init; }
 
+    /// <summary>Gets the zxid of the change.</summary>
+    public long? Zxid { get; init; }
+
     /// <summary>Gets the author name that the writer supplied. The server does not verify it.</summary>
     public string? Author { get; init; }
 

@@ -10,6 +10,6 @@ internal static class ConfigurationWriterServices
     {
         object? key = builder.ServiceKey;
         builder.Services.AddKeyedSingleton(key, (services, _) => new ConfigurationWriter(services.Recipes(key).Client, source));
-        builder.Services.AddKeyedSingleton<IConfigurationWriter>(key, (services, _) => services.GetRequiredKeyedService<ConfigurationWriter>(key));
+        builder.Services.AddKeyedSingleton<IConfigurationWriter>(key, (services, _) => services.OfClient<ConfigurationWriter>(key));
     }
 }

@@ -26,6 +26,7 @@ public sealed class OptionsCheckTests : HostFixture
         await SetAsync("Prices:Vat", "19");
         using IHost host = Build(style);
         await host.StartAsync();
+        _ = host.Services.GetRequiredService<IOptionsFactory<Prices>>().Create("");
 
         await SetAsync(key, value);
 
@@ -69,6 +70,8 @@ public sealed class OptionsCheckTests : HostFixture
         await SetAsync("Prices:Vat", "19");
         using IHost host = BuildHost(static builder => builder.Services.AddScoped<Retry>().AddOptions<Prices>("eu")
             .BindConfiguration("Prices").Configure<Retry>(static (prices, own) => prices.Retry = own));
+        using (IServiceScope first = host.Services.CreateScope())
+            first.ServiceProvider.GetRequiredService<IOptionsSnapshot<Prices>>().Get("eu");
 
         await SetAsync("Prices:Vat", "21%");
 
@@ -81,7 +84,6 @@ public sealed class OptionsCheckTests : HostFixture
     [Theory]
     [InlineData("Prices:Vatt", "hunter2", "'Prices:Vatt' matches no property of Prices. Did you mean 'Prices:Vat'?")]
     [InlineData("Prices:Steps:0:Cuont", "1", "Did you mean 'Prices:Steps:0:Count'?")]
-    [InlineData("Prices:Password", "hunter2", "matches no property")]
     [InlineData("Overridden", "hunter2", "a later source overrides it")]
     [InlineData("Countries:0", "hunter2", "also has 'Countries:1'")]
     [InlineData("Countries", "", "also has 'Countries:0'")]
@@ -96,7 +98,6 @@ public sealed class OptionsCheckTests : HostFixture
     [InlineData("Prices:Name", "\"hunter2\"", "quotation marks")]
     [InlineData("Prices:Vat", null, "is null")]
     [InlineData("Prices:Fixed", "2", "no public setter")]
-    [InlineData("Prices:Clamped", "200", "changes it after binding")]
     [InlineData("Prices:Defaults:0", "2", "already have")]
     [InlineData("Prices:Steps:0:Count", "hunter2", "drops its element", false)]
     [InlineData("Prices:Steps", "hunter2", "must be a section", false)]
@@ -108,8 +109,11 @@ public sealed class OptionsCheckTests : HostFixture
         await SetAsync(key, value);
         using IHost plain = Build("plain");
         using IHost? live = liveAccepts ? Build("live") : null;
+        await plain.StartAsync();
 
-        IReadOnlyList<ConfigurationInstance> instances = await ConfigurationRollout.GetInstancesAsync(Writer, "/config");
+        IReadOnlyList<ConfigurationInstance> instances = [];
+        await RecipeFixture.UntilAsync(
+            async () => (instances = await ConfigurationRollout.GetInstancesAsync(Writer, "/config")).All(static i => i.Warnings.Count > 0), "all warn");
 
         Assert.Equal(liveAccepts ? 2 : 1, instances.Count(static instance => instance.State == RolloutState.Applied));
         Assert.All(instances, instance => Assert.Contains(warning, Assert.Single(instance.Warnings).Message, StringComparison.Ordinal));
@@ -123,8 +127,10 @@ public sealed class OptionsCheckTests : HostFixture
     public async Task Ordinary_values_cause_no_warning(string style)
     {
         using IHost host = Build(style, static builder => builder.Services.AddOptions<Retry>().BindConfiguration("Prices:Other:Retry"));
+        await host.StartAsync();
         string[] pairs =
         [
+            "Prices:Password=x", "Prices:Clamped=200",
             "prices:vat=21", "Prices:Timeout=1.00:00:00", "Prices:Day=friday", "Prices:From=2030-02-01", "Prices:Address=https://shop.example",
             "Prices:Steps:0:Count=1", "Prices:Regions:eu:Count=2", "Prices:Codes:404=3", "Prices:Other:Retry:Count=4", "Prices:Free:Any:Key=5",
             "Countries:0=NL", "Countries:1=BE", "Overridden=later", "ConnectionStrings:Db=x", "Logging:Console:LogLevel:Shop=Debug",
@@ -198,6 +204,7 @@ public sealed class OptionsCheckTests : HostFixture
         using IHost host = Build("section", static builder => builder.Services.AddOptions<Prices>()
             .ValidateDataAnnotations().Validate(static prices => prices.Name is not null, "Name is missing."));
         await host.StartAsync();
+        Assert.Throws<OptionsValidationException>(() => Current<Prices>(host));
 
         await SetAsync("Prices:Vat", "21");
 

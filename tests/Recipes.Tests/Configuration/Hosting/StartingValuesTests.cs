@@ -1,5 +1,5 @@
+using System.ComponentModel.DataAnnotations;
 using Coordination.Testing;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -24,11 +24,11 @@ public sealed class StartingValuesTests : HostFixture
         using IHost host = Build();
 
         string? expected = usesFile ? file : stored;
-        Assert.Equal((expected, expected), ($"{ConfigurationOf(host)["a"]} {ConfigurationOf(host)["b"]}", $"{Saved()["a"]} {Saved()["b"]}"));
+        Assert.Equal((expected, expected), ($"{ConfigurationOf(host)["w:a"]} {ConfigurationOf(host)["w:b"]}", $"{Saved()["w:a"]} {Saved()["w:b"]}"));
         Assert.Equal(usesFile ? HealthStatus.Degraded : HealthStatus.Healthy, await HealthAsync(host));
         Assert.Equal(usesFile ? RolloutState.Rejected : RolloutState.Applied, await SettledAsync());
         Assert.Equal(usesFile, Log.Text().Contains("last known values", StringComparison.Ordinal));
-        Assert.Contains("is invalid.", Log.Text(), StringComparison.Ordinal);
+        Assert.Contains("is invalid", Log.Text(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -43,39 +43,30 @@ public sealed class StartingValuesTests : HostFixture
 
             Assert.Equal(next == saved ? RolloutState.Applied : RolloutState.Rejected, await SettledAsync());
             Assert.Equal(next == saved ? HealthStatus.Healthy : HealthStatus.Degraded, await HealthAsync(host));
-            Assert.Equal((next, saved), ($"{ConfigurationOf(host)["a"]} {ConfigurationOf(host)["b"]}", $"{Saved()["a"]} {Saved()["b"]}"));
+            Assert.Equal((next, saved), ($"{ConfigurationOf(host)["w:a"]} {ConfigurationOf(host)["w:b"]}", $"{Saved()["w:a"]} {Saved()["w:b"]}"));
         }
     }
 
-    [Fact]
-    public async Task Stored_value_that_breaks_options_is_saved_only_if_the_host_starts_with_it()
-    {
-        await WriteAsync("/config", Json("fatal ok"));
-        using IHost host = Build();
-        Assert.False(File.Exists(Fallback));
-
-        await host.StartAsync();
-
-        await UntilAsync(() => File.Exists(Fallback), "the values are saved");
-    }
-
-    private static string Json(string values) => $$"""{"a":"{{values.Split(' ')[0]}}","b":"{{values.Split(' ')[1]}}"}""";
+    private static string Json(string values) => $$"""{"w:a":"{{values.Split(' ')[0]}}","w:b":"{{values.Split(' ')[1]}}"}""";
 
     private async Task<RolloutState> SettledAsync() =>
         Assert.Single(await (await ConfigurationRollout.BeginAsync(Writer, "/config")).WaitAsync(Hang.Limit)).State;
 
     private IHost Build() => BuildHost(
-        static builder => builder.Services.AddSingleton<IConfigurationCheck>(static s => new WordCheck(s.GetRequiredService<IConfiguration>())),
+        static builder => builder.AddLiveOptions<Text>("").Services.AddOptions<Text>().Validate(static text => text.W.B != "fatal"),
         source => (source.FallbackFile, source.Layout, source.Optional) = (Fallback, ConfigurationLayout.JsonDocument, true));
 
-    private sealed class WordCheck(IConfiguration configuration) : IConfigurationCheck
+    public sealed class Text
     {
-        public IEnumerable<ConfigurationViolation> Violations() =>
-            from pair in configuration.AsEnumerable()
-            where pair.Value is "bad" or "fatal"
-            select new ConfigurationViolation(pair.Key + pair.Value, [pair.Key], $"{pair.Key} is invalid.")
-            {
-                Error = pair.Value == "fatal" ? new FormatException() : null,
-            };
+        public Words W { get; } = new();
+    }
+
+    public sealed class Words
+    {
+        [DeniedValues("bad")]
+        public string? A { get; set; }
+
+        [DeniedValues("bad")]
+        public string? B { get; set; }
     }
 }

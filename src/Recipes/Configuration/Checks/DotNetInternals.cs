@@ -1,0 +1,71 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes;
+
+/// <summary>Everything that the checks take from the internal types and message texts of Microsoft.Extensions 10 and 11.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that trimming removed only turns off an additional check.")]
+internal sealed class DotNetInternals(IServiceCollection registered, IServiceProvider services) : IServiceProvider
+{
+    public const string ConversionStart = "Failed to convert configuration value";
+    private const string StartupOptions = "Microsoft.Extensions.Options.StartupValidatorOptions";
+
+    public static bool IsLogging(Type options) => options.Namespace?.StartsWith("Microsoft.Extensions.Logging", StringComparison.Ordinal) == true;
+
+    /// <summary>Whether a type is the list of validators that <c>ValidateOnStart</c> fills. The host creates it when it starts.</summary>
+    public static bool IsStartupList(Type options) => options.FullName == StartupOptions;
+
+    public static bool IsAsyncValidator(object validator) => validator.GetType().GetInterface("IAsyncValidateOptions`1") is not null;
+
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, StartupOptions, "Microsoft.Extensions.Options")]
+    public static OptionsGuard[] GuardsOf(object startupList, OptionsGuards guards)
+    {
+        var validators = startupList.GetType().GetProperty("_validators")?.GetValue(startupList) as IDictionary;
+        return [.. validators?.Keys.Cast<object>().Select(key => key is (Type type, string name) ? guards.Of(type, name) : null).OfType<OptionsGuard>() ?? []];
+    }
+
+    /// <summary>Returns a conversion error without the value, which may be a secret, or null for any other error.</summary>
+    public static UnbindableException? ConversionError(Exception error, KeyReads? reads = null)
+    {
+        string message = error.Message;
+        int at = message.LastIndexOf(" at '", StringComparison.Ordinal);
+        if (message.StartsWith(ConversionStart, StringComparison.Ordinal) && at >= ConversionStart.Length)
+            return new(ConversionStart + message[at..]);
+
+        // The logging filters name only the value, and fail as soon as they have read it.
+        if (reads?.Last?.Contains("LogLevel:", StringComparison.OrdinalIgnoreCase) == true && message.EndsWith("' is not supported.", StringComparison.Ordinal))
+            return new($"{reads.Last} is not a log level. Use one of {string.Join(", ", Enum.GetNames<LogLevel>())}.");
+        return error as UnbindableException;
+    }
+
+    /// <summary>Returns the member names in a data annotation's failure, or null. The rest of the message can contain a value.</summary>
+    public static string? InvalidMembers(string failure, Type options) =>
+        failure.Split('\'', 5) is ["DataAnnotation validation failed for ", var type, " members: ", { Length: > 0 } members, _]
+        && type.StartsWith(options.Name, StringComparison.Ordinal) && members.All(static c => char.IsLetterOrDigit(c) || c is '_' or ',')
+            ? members
+            : null;
+
+    /// <summary>On .NET 11, <c>ValidateDataAnnotations</c> registers an internal object in place of its public validator.</summary>
+    public bool ValidatesAnnotations(Type options, string name, IEnumerable<object> validators) => validators
+        .Concat(validators.Any(IsAsyncValidator) ? registered.Select(static service => service.ImplementationInstance).OfType<object>() : [])
+        .Where(static rule => rule.GetType().Name is "DataAnnotationValidateOptions`1" or "DataAnnotationValidateOptionsRegistration`1")
+        .Any(rule => rule.GetType().GenericTypeArguments[0] == options && (rule.GetType().GetProperty("Name")?.GetValue(rule) as string ?? name) == name);
+
+    /// <summary>Gives <c>ValidateOnStart</c> the standard factories. Version 11 runs asynchronous validators only with exactly that type.</summary>
+    public IEnumerable<IConfigureOptions<TOptions>> WithStandardFactories<TOptions>(IEnumerable<IConfigureOptions<TOptions>> setups)
+        where TOptions : class
+    {
+        if (!IsStartupList(typeof(TOptions)))
+            return setups;
+
+        ServiceDescriptor[] steps = [.. registered.Where(static service => service.ServiceType == typeof(IConfigureOptions<TOptions>))];
+        return steps.Length == setups.Count() && steps.All(static step => step.ImplementationFactory is not null)
+            ? [.. steps.Select(step => (IConfigureOptions<TOptions>)step.ImplementationFactory!(this))]
+            : setups;
+    }
+
+    public object? GetService(Type serviceType) => services.GetService(serviceType) is var service && service is IOptionsSetup setup ? setup.Inner : service;
+}

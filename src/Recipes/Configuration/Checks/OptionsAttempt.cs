@@ -1,0 +1,46 @@
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes;
+
+/// <summary>One run of the setup code of an options instance: what it read, and how it ended.</summary>
+internal sealed record OptionsAttempt(PinnedValues Values, KeyReads Reads, object? Options, Exception? Error)
+{
+    public long Sequence { get; } = ValueHistory.NextSequence();
+
+    /// <summary>The nested members that violate their data annotations.</summary>
+    public InvalidMember[] Invalid { get; init; } = [];
+
+    public BindingFinding[] Findings { get; init; } = [];
+
+    /// <summary>Whether everything that was read still has the same value.</summary>
+    public bool IsCurrent => AgreesWith([]);
+
+    /// <summary>Whether the error is neither a conversion nor a validation error, so that the same values may work later.</summary>
+    public bool MayBeTransient =>
+        Error is not (null or OptionsValidationException or FormatException or OverflowException) && DotNetInternals.ConversionError(Error, Reads) is null;
+
+    public static OptionsAttempt Run(IOptionsSetup setup, string name, PinnedValues? values = null)
+    {
+        using var scope = new SnapshotScope(values) { Reads = new() };
+        try
+        {
+            return new(scope.Pinned, scope.Reads, setup.CreateUnguarded(name), Error: null);
+        }
+        catch (Exception e)
+        {
+            return new(scope.Pinned, scope.Reads, Options: null, e);
+        }
+    }
+
+    public bool AgreesWith(PinnedValues other) => Values.Keys.All(provider => Reads.Agree(Values[provider], other.Of(provider)));
+
+    /// <summary>Whether this run read every section that another one did. Runs for different tenants can read different sections.</summary>
+    public bool Covers(OptionsAttempt other) => Array.TrueForAll(other.Reads.Roots, Reads.Paths.Contains);
+
+    public bool IsWorseThan(OptionsAttempt other) => other.Error is null && (Error is not null || Invalid.Except(other.Invalid).Any());
+}
+
+/// <param name="Reason">One or more sentences that contain no configuration value.</param>
+/// <param name="IsRejection">Whether a change caused the failure. Otherwise it is a warning, and blocks no change.</param>
+/// <param name="InUse">The earlier values that the application got instead, or null.</param>
+internal sealed record OptionsFailure(OptionsAttempt Attempt, string Reason, bool IsRejection, PinnedValues? InUse = null);

@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes;
+
+/// <summary>The guards of one container. An options instance gets its guard when it first reads the configuration.</summary>
+internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvider services)
+{
+    /// <summary>Limits what is remembered, because the names and sections of options can come from requests.</summary>
+    public const int Capacity = 10_000;
+
+    private readonly ConcurrentDictionary<Instance, OptionsGuard> _guards = new();
+
+    public DotNetInternals Internals { get; } = new(registered, services);
+
+    /// <summary>The host's configuration. Without a host it is null, and only live options are guarded.</summary>
+    public IConfiguration? Configuration { get; set; }
+
+    public Func<IEnumerable<CoordinationConfigurationProvider>> Providers { get; set; } = static () => [];
+
+    /// <summary>Called when a guard has a new result. The argument says whether monitors must create their options again.</summary>
+    public Action<bool> Changed { get; set; } = static _ => { };
+
+    /// <summary>Called with the options of <c>ValidateOnStart</c>, before the host validates them.</summary>
+    public Action<OptionsGuard[]>? Starting { get; set; }
+
+    public ILogger Logger { get => field ??= services.RecipesLog(); set; }
+
+    /// <summary>The exceptions that a guard has seen. A monitor that passes one on is not a failed change listener.</summary>
+    public ConditionalWeakTable<Exception, object?> Reported { get; } = [];
+
+    public ICollection<OptionsGuard> All => _guards.Values;
+
+    public OptionsGuard Of(Type type, string name) => _guards.GetValueOrDefault(new(type, name))
+        ?? (_guards.Count < Capacity ? _guards.GetOrAdd(new(type, name), new OptionsGuard(type, name, this)) : new(type, name, this));
+
+    /// <summary>Lists the values to try after a failure, newest first.</summary>
+    public IEnumerable<PinnedValues> EarlierValues(OptionsAttempt? good)
+    {
+        PinnedValues proven = [];
+        foreach (CoordinationConfigurationProvider provider in Providers())
+        {
+            proven[provider] = provider.History.Proven ?? provider.Values;
+            foreach (ConfigurationValues values in provider.History.AppliedAfter(good?.Sequence ?? 0))
+                yield return new() { [provider] = values };
+        }
+
+        if (good is not null)
+            yield return good.Values;
+        yield return proven;
+    }
+
+    /// <summary>Runs a check on setup code outside a request. The result is false if it throws or the application has its own factory.</summary>
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their generic code.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "Options that the application uses keep their constructor.")]
+    public bool WithSetup(Type type, Func<IOptionsSetup, bool> check)
+    {
+        try
+        {
+            using IServiceScope scope = services.CreateScope();
+            return scope.ServiceProvider.GetService(typeof(IOptionsFactory<>).MakeGenericType(type)) is IOptionsSetup setup && check(setup);
+        }
+        catch (Exception)
+        {
+            return false;
+        }
+    }
+
+    private sealed record Instance(Type Type, string Name);
+}
