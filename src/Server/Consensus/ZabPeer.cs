@@ -467,9 +467,9 @@ internal sealed class ZabPeer : IPeer
         Become(new LookingRole(this, outcome), -1, isGraceful);
     }
 
-    public void Receive(long sid, in ElectionNotification notification)
+    public void Receive(long sid, in ElectionNotification notification, bool isIdentified = true)
     {
-        if (!_lists.Admits(sid, notification) || !Votes.Admits(sid, notification))
+        if (!_lists.Admits(sid, notification) || !Votes.Admits(sid, notification, isIdentified))
         {
             // The vote is ignored, but it shows that the sender is reachable. A server that stopped being a candidate because it could not
             // reach a quorum can then become one again, and the sender may vote for it.

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
@@ -25,4 +26,9 @@ internal static partial class PeerCheckLog
 
     [LoggerMessage(906, LogLevel.Warning, "Other members cannot connect to this server. {Cause}")]
     public static partial void LogLoopback(ILogger logger, string cause);
+
+    [LoggerMessage(907, LogLevel.Warning,
+        "Ignored the server at {Address}: its data or its member list belongs to another ensemble, and neither DNS nor a certificate "
+        + "identifies it as server {Sid}. This is harmless if a stopped member's address was reused. Otherwise check DNS and the member lists")]
+    public static partial void LogForeignIgnored(ILogger logger, IPAddress address, long sid);
 }

@@ -75,7 +75,7 @@ internal sealed class Member : IAsyncDisposable
         Check = new PeerCheck(Settings.Sid, environment.Loggers.CreateLogger("Coordination.Server"), environment.Time)
         {
             Introduce = Introduce,
-            MemoryLimitReceived = (voter, limit) => _loop!.ReportMemoryLimit(voter, limit),
+            MemoryLimitReceived = (voter, connection, limit) => _elections!.UnlessForeign(connection, () => _loop!.ReportMemoryLimit(voter, limit)),
             Faulted = error => _loop!.Failed(error),
         };
         _elections = new Elections(ElectionOptionsOf(), log, environment.Time);
@@ -184,7 +184,7 @@ internal sealed class Member : IAsyncDisposable
 
         // Session 0 never exists, so its password shows which secret is in use and opens nothing.
         SharedSettings shared = SharedSettings.Of(Settings.Sid, options, passwords.AreKeyed ? passwords.For(0) : null);
-        Check.Start(new PeerProbe(shared, _security, _elections.Resolver.ConnectAsync), Members);
+        Check.Start(new PeerProbe(shared, _security, _elections.Resolver.ConnectAsync) { Process = Check.Process }, Members);
         _ports = new MemberPorts(_options, loop.Learners!, _elections, _addresses, Check, _log);
         await _ports.OpenAsync(loop.Failed, cancellationToken);
         _ports.Follow(_proposed ?? Members);

@@ -50,7 +50,8 @@ internal sealed class VoteFilter(
     }
 
     /// <summary>Whether the election should process a notification.</summary>
-    public bool Admits(long sid, in ElectionNotification notification)
+    /// <param name="isIdentified">Whether the sender is known to be at the host that the member list has for its id.</param>
+    public bool Admits(long sid, in ElectionNotification notification, bool isIdentified)
     {
         bool isLooking = notification.State == PeerState.Looking;
         var identity = IdentityView.Parse(notification.Extension);
@@ -58,7 +59,8 @@ internal sealed class VoteFilter(
         if (guard.IsForeign(sid, identity))
         {
             Refuse(sid, notification);
-            lists.HandleForeign(sid, hasLeader: !isLooking);
+            if (isIdentified)
+                lists.HandleForeign(sid, hasLeader: !isLooking);
             return false;
         }
 

@@ -5,7 +5,9 @@ namespace Coordination.Server.Network.Ensemble;
 /// <summary>A notification from a peer, or a change in its reachability.</summary>
 /// <param name="Notification">The notification, or null for a change in reachability.</param>
 /// <param name="IsReachable">Whether the peer accepts connections.</param>
-internal readonly record struct ElectionArrival(long Server, ElectionNotification? Notification, bool IsReachable = true);
+/// <param name="Sender">The connection that carried the notification.</param>
+internal readonly record struct ElectionArrival(
+    long Server, ElectionNotification? Notification, bool IsReachable = true, ElectionConnection? Sender = null);
 
 /// <summary>
 /// Queues election input for the event loop. Like Apache, it keeps only the latest 100 notifications, because an election can tolerate the
@@ -20,14 +22,14 @@ internal sealed class ElectionInbox
     private readonly SortedList<long, bool> _reachable = [];
 
     /// <returns>Whether the inbox was empty before the call.</returns>
-    public bool Put(long server, in ElectionNotification notification)
+    public bool Put(long server, in ElectionNotification notification, ElectionConnection? sender = null)
     {
         lock (_lock)
         {
             bool wasEmpty = IsEmpty;
             if (_notifications.Count == Capacity)
                 _notifications.Dequeue();
-            _notifications.Enqueue(new ElectionArrival(server, notification));
+            _notifications.Enqueue(new ElectionArrival(server, notification, Sender: sender));
             return wasEmpty;
         }
     }

@@ -33,6 +33,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     /// <summary>Limits the rate of attempts if every DNS answer differs.</summary>
     private static readonly TimeSpan RedialPause = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan IdentifyPause = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
     private readonly ElectionLinks _links = new(options.MyId);
     private readonly ElectionInbox _inbox = new();
@@ -101,6 +103,28 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     }
 
     public bool TryTake(out ElectionArrival arrival) => _inbox.TryTake(out arrival);
+
+    /// <summary>
+    /// Finds out whether a connection's peer is the server in the member list. It repeats until the peer is confirmed or the connection
+    /// closes, because DNS can lag behind a server that has moved.
+    /// </summary>
+    /// <param name="report">Receives each result, on any thread.</param>
+    public void Identify(long server, ElectionConnection connection, Action<HostMatch> report) => Run(async () =>
+    {
+        do
+        {
+            HostMatch match = options.Security.Identifies(connection.Stream, server)
+                ? HostMatch.Confirmed
+                : await options.Resolver.MatchAsync(_addresses.HostsOf(server), connection.Stream.Remote.Address, _stopping.Token).ConfigureAwait(false);
+            report(match);
+            if (match == HostMatch.Confirmed)
+                return;
+            await Task.Delay(IdentifyPause, TimeProvider.System, _stopping.Token).ConfigureAwait(false);
+        }
+        while (IsOpen(connection));
+    });
+
+    public bool IsOpen(ElectionConnection connection) => _connections.ContainsKey(connection.Number);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -265,6 +289,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
                         options.Security.ReportElectionFailure(server, reason);
                 }
             }
+
+            host.NotReached();
         }
 
         events.OpenFailed(server, reason);
@@ -435,11 +461,13 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             while (await connection.ReadAsync(_stopping.Token).ConfigureAwait(false) is { } notification)
             {
                 connection.HeardAt = time.GetTimestamp();
-                options.Observer?.Received(server, connection.Stream, notification);
                 lock (_lock)
                     _links.Received(server, notification.HeartbeatTimeout > 0);
-                if (_inbox.Put(server, notification))
+                if (_inbox.Put(server, notification, connection))
                     events.Arrived();
+
+                // This starts the peer check, whose result must reach the event loop after the notification.
+                options.Observer?.Received(server, connection.Stream, notification);
             }
         }
         catch (Exception e) when (IsOrdinary(e))
@@ -512,7 +540,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         return connection;
     }
 
-    private void Release(ElectionConnection connection)
+    public void Release(ElectionConnection connection)
     {
         _connections.TryRemove(connection.Number, out _);
         connection.Dispose();

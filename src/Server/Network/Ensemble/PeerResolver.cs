@@ -21,6 +21,20 @@ internal sealed class PeerResolver(Func<string, IPAddress[]>? lookUp = null)
     /// <summary>Returns a host. One that is not in the member list is not remembered, because a peer can advertise any name.</summary>
     public PeerHost HostOf(string name) => _hosts.GetValueOrDefault(name) ?? new PeerHost(name, lookUp ?? Dns.GetHostAddresses);
 
+    /// <inheritdoc cref="PeerHost.Forget"/>
+    public void Forget(IPAddress address)
+    {
+        foreach (PeerHost host in _hosts.Values)
+            host.Forget(address);
+    }
+
+    /// <summary>Returns the best match between an address and any of a member's hosts.</summary>
+    public async Task<HostMatch> MatchAsync(IEnumerable<string> hosts, IPAddress address, CancellationToken cancellationToken)
+    {
+        HostMatch[] matches = await Task.WhenAll(hosts.Select(host => HostOf(host).MatchAsync(address, cancellationToken))).ConfigureAwait(false);
+        return matches.DefaultIfEmpty(HostMatch.Unresolved).Max();
+    }
+
     /// <summary>Connects to the first address of a host that accepts, in the order that an election would try them.</summary>
     /// <exception cref="IOException">No address accepts the connection.</exception>
     public async Task<Socket> ConnectAsync(HostPort address, CancellationToken cancellationToken)

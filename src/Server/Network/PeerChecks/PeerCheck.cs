@@ -27,7 +27,6 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
 
     private static readonly VoterContact NoContact = new();
 
-    private readonly string _announcement = $"{Announcement}{Guid.NewGuid():N}";
     private readonly Lock _lock = new();
     private readonly ShutdownScope _scope = new();
     private readonly SortedList<long, Voter> _voters = [];
@@ -35,8 +34,11 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
     private QuorumConfiguration? _members;
     private PeerProbe? _probe;
 
-    /// <summary>Receives a voter's id and its memory limit in bytes after each check.</summary>
-    public Action<long, long>? MemoryLimitReceived { get; init; }
+    /// <summary>A random id that tells this run of the server from any other.</summary>
+    public string Process { get; } = Guid.NewGuid().ToString("N");
+
+    /// <summary>Receives a voter's id, its election connection and its memory limit in bytes after each check.</summary>
+    public Action<long, PeerStream, long>? MemoryLimitReceived { get; init; }
 
     /// <summary>Sends a notification to a member that would otherwise get none before an election, such as a new voter.</summary>
     public Action<long>? Introduce { get; init; }
@@ -96,7 +98,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
 
     /// <inheritdoc/>
     public ElectionNotification Stamp(in ElectionNotification notification) =>
-        notification with { Extension = notification.Extension + _announcement };
+        notification with { Extension = notification.Extension + Announcement + Process };
 
     /// <inheritdoc/>
     public Task<bool> TryAnswerAsync(PeerStream stream, CancellationToken cancellationToken) => _probe!.TryAnswerAsync(stream, cancellationToken);
@@ -115,7 +117,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
 
     /// <inheritdoc/>
     public void Connected(long server, PeerStream stream) =>
-        Update(server, contact => contact with { Connection = stream, HasVoted = false, SupportsCheck = false });
+        Update(server, contact => contact with { Connection = stream, HasVoted = false, Process = null });
 
     /// <inheritdoc/>
     public void Received(long server, PeerStream stream, in ElectionNotification notification)
@@ -126,7 +128,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
                 return;
 
             string? process = notification.Extension?.Split(Announcement) is [_, { Length: >= ProcessIdLength } id] ? id[..ProcessIdLength] : null;
-            _contacts[server] = new VoterContact { Connection = stream, HasVoted = true, HasEverVoted = true, SupportsCheck = process is not null };
+            _contacts[server] = new VoterContact { Connection = stream, HasVoted = true, HasEverVoted = true, Process = process };
             if (process is not null && _members?.Find(server) is not null)
                 Duplicates.Observe(server, process, AddressOf(stream.Remote));
             _voters.GetValueOrDefault(server)?.Wake.Writer.TryWrite(true);
@@ -139,7 +141,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
 
     /// <inheritdoc/>
     public void Closed(long server, PeerStream stream) => Update(server, contact =>
-        contact.Connection == stream ? contact with { Connection = null, HasVoted = false, SupportsCheck = false, Greeting = null } : contact);
+        contact.Connection == stream ? contact with { Connection = null, HasVoted = false, Process = null, Greeting = null } : contact);
 
     /// <summary>Starts no more checks, and ignores the result of those in flight.</summary>
     public void Stop() => _scope.Stop();
@@ -208,7 +210,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
             if (contact.SupportsCheck)
             {
                 bool isDue = contact.Connection != verified.Connection || time.GetElapsedTime(verified.At) >= ProbeInterval;
-                if (isDue && await ProbeAsync(member, voter.Health))
+                if (isDue && await ProbeAsync(member, contact, voter.Health))
                     verified = (contact.Connection, time.GetTimestamp());
             }
             else if (contact.HasVoted)
@@ -230,14 +232,17 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
         }
     }
 
-    private async Task<bool> ProbeAsync(QuorumMember member, VoterHealth health)
+    private async Task<bool> ProbeAsync(QuorumMember member, VoterContact contact, VoterHealth health)
     {
         try
         {
             SharedSettings settings = await _probe!.CheckElectionPortAsync(member, _scope.Aborting);
             _scope.Stopping.ThrowIfCancellationRequested();
-            if (settings.MemoryLimit is { } limit)
-                MemoryLimitReceived?.Invoke(member.Id, limit);
+
+            // An outdated address can lead the check to another server than the one that votes.
+            bool isVoter = settings.Process is null || settings.Process == contact.Process;
+            if (isVoter && settings.MemoryLimit is { } limit)
+                MemoryLimitReceived?.Invoke(member.Id, contact.Connection!, limit);
             health.Compared(_probe.Own.Compare(settings));
             await _probe.CheckQuorumPortAsync(member, _scope.Aborting);
             health.Verified();

@@ -26,6 +26,9 @@ internal sealed class PeerProbe(SharedSettings own, PeerSecurity security, Func<
 
     public SharedSettings Own => own;
 
+    /// <inheritdoc cref="PeerCheck.Process"/>
+    public string? Process { get; init; }
+
     /// <summary>Writes a packet with the id at the same offset as in a learner's first packet, where <see cref="PeerSecurity"/> reads it.</summary>
     public static void WritePacket(IBufferWriter<byte> output, long server, string text = "")
     {
@@ -60,7 +63,7 @@ internal sealed class PeerProbe(SharedSettings own, PeerSecurity security, Func<
         stream.Consume(GreetingSize);
         await security.AuthenticateVoterAsync(stream, server, cancellationToken);
         await ReadAsync(stream, cancellationToken);
-        await SendAsync(stream, own.Format(), cancellationToken);
+        await SendAsync(stream, $"{own.Format()}\n{SharedSettings.ProcessKey}={Process}", cancellationToken);
         return true;
     }
 

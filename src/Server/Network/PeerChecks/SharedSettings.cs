@@ -7,6 +7,8 @@ namespace Coordination.Server.Network.PeerChecks;
 /// <summary>One member's values of the settings that all members must share. Immutable.</summary>
 internal sealed class SharedSettings(long server, Dictionary<string, string> values)
 {
+    public const string ProcessKey = "process";
+
     private const string Secret = "coordination.ensembleSecretFile";
     private const string Memory = "coordination.memoryLimitInKb";
     private const string None = "none";
@@ -34,6 +36,9 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
     ];
 
     public long Server => server;
+
+    /// <summary>The sender's <see cref="PeerCheck.Process"/>. Release 0.3.0 does not report it.</summary>
+    public string? Process => Find(ProcessKey);
 
     /// <summary>The memory limit in bytes: <see cref="long.MaxValue"/> if there is none, and null if the member did not report it.</summary>
     public long? MemoryLimit =>

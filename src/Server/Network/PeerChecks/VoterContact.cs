@@ -15,7 +15,10 @@ internal sealed record VoterContact
     public bool HasVoted { get; init; }
 
     /// <summary>Whether that notification announced the check. It ends with the connection, because the server may be downgraded.</summary>
-    public bool SupportsCheck { get; init; }
+    public bool SupportsCheck => Process is not null;
+
+    /// <summary>The <see cref="PeerCheck.Process"/> in that announcement.</summary>
+    public string? Process { get; init; }
 
     /// <summary>Whether the server has ever sent a notification.</summary>
     public bool HasEverVoted { get; init; }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Diagnostics;
@@ -148,6 +149,20 @@ internal sealed class PeerSecurity : IPeerSecurity
         CheckServerId(stream, server);
         if (_sasl is not null && (_sasl.IsRequired || await SendsSoonAsync(stream, cancellationToken)))
             await _sasl.AcceptAsync(stream, cancellationToken);
+    }
+
+    /// <summary>Whether the peer's certificate contains a server's host. A wildcard does not count, because ensembles can share one.</summary>
+    public bool Identifies(PeerStream stream, long server)
+    {
+        try
+        {
+            return stream.Certificate is { } certificate && _tls!.NamesExactly(certificate, server);
+        }
+        catch (CryptographicException)
+        {
+            // The certificate's names are malformed, or it was disposed with its connection.
+            return false;
+        }
     }
 
     /// <summary>Logs a failed outgoing handshake as a warning, because unlike an unreachable peer it points to a configuration error.</summary>

@@ -56,9 +56,11 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
     /// null. Wildcard names are not accepted, because one wildcard could match every member.
     /// </summary>
     public string? CheckServerId(X509Certificate2 certificate, long server) =>
-        !options.BindCertificateToServerId || _names.NamesMember(certificate, server, allowWildcards: false)
+        !options.BindCertificateToServerId || NamesExactly(certificate, server)
             ? null
             : $"{Describe(certificate)} does not contain the host of {Describe(server)}, as coordination.bindCertificateToServerId requires";
+
+    public bool NamesExactly(X509Certificate2 certificate, long server) => _names.NamesMember(certificate, server, allowWildcards: false);
 
     private static async Task<PeerStream> HandshakeAsync(Stream network, IPEndPoint remote, Validator validator, Func<SslStream, Task> run)
     {

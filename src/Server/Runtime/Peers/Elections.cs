@@ -3,6 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Liveness;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Network;
 using Coordination.Server.Network.Ensemble;
 
 namespace Coordination.Server.Runtime.Peers;
@@ -11,6 +12,7 @@ namespace Coordination.Server.Runtime.Peers;
 internal sealed class Elections : IElectionEvents, IAsyncDisposable
 {
     private readonly ElectionTransport _transport;
+    private readonly SenderScreen _screen;
     private readonly ServerLog _log;
     private ReplicaLoop? _loop;
     private BusyLoopHeartbeat? _heartbeat;
@@ -21,6 +23,7 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
         _log = log;
         _transport = new ElectionTransport(options, this, time);
         Resolver = options.Resolver;
+        _screen = new SenderScreen(_transport, Resolver, log, input => _loop!.PostToMember(input));
     }
 
     public PeerResolver Resolver { get; }
@@ -71,6 +74,14 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
             _held[sid] = notification;
     }
 
+    /// <summary>Runs an action on the event loop, unless a connection's peer may belong to another ensemble. Any thread may call it.</summary>
+    public void UnlessForeign(PeerStream connection, Action action) => _loop!.PostToMember(peer =>
+    {
+        Take(peer);
+        if (!_screen.MayBeForeign(connection))
+            action();
+    });
+
     /// <summary>Disconnects the members that a simulated partition blocks.</summary>
     public void CutBlocked() => _transport.CutBlocked();
 
@@ -99,7 +110,7 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
         while (_transport.TryTake(out ElectionArrival arrival))
         {
             if (arrival.Notification is { } notification)
-                peer.Receive(arrival.Server, notification);
+                _screen.Receive(peer, arrival.Server, arrival.Sender!, notification);
             else
                 peer.SetReachable(arrival.Server, arrival.IsReachable);
         }

@@ -7,8 +7,9 @@ internal sealed class FakeDns : IDisposable
 {
     public const string Refuses = "refuses";
     public const string Hangs = "hangs";
+    public const string NoSuchName = "unknown";
+    public const string Compiler = "/usr/bin/gcc";
 
-    private const string Compiler = "/usr/bin/gcc";
     private const string Source = """
         #define _GNU_SOURCE
         #include <dlfcn.h>
@@ -29,6 +30,8 @@ internal sealed class FakeDns : IDisposable
             fclose(file);
             while (!strcmp(answer, "hangs"))
                 pause();
+            if (!strcmp(answer, "unknown"))
+                return EAI_NONAME;
             if (!strcmp(answer, "refuses"))
                 return EAI_AGAIN;
             return ((typeof(&getaddrinfo))dlsym(RTLD_NEXT, "getaddrinfo"))(answer, service, hints, result);
@@ -37,16 +40,19 @@ internal sealed class FakeDns : IDisposable
 
     private readonly TempDirectory _directory = new();
 
+    public static void RequireCompiler() =>
+        Assert.SkipUnless(File.Exists(Compiler) || Environment.GetEnvironmentVariable(Peers.RequiredVariable) == "1", "gcc is not installed.");
+
     /// <summary>Builds the library, and returns the environment variables that make a process use it.</summary>
     public async Task<Dictionary<string, string?>> BuildAsync()
     {
-        Assert.SkipUnless(File.Exists(Compiler) || Environment.GetEnvironmentVariable(Peers.RequiredVariable) == "1", "gcc is not installed.");
+        RequireCompiler();
         string library = _directory.Combine("dns.so");
         await ProcessRunner.CheckAsync(Compiler, ["-shared", "-fPIC", "-x", "c", "-o", library, "-"], new() { Input = Source }, Cancellation);
         return new(StringComparer.Ordinal) { ["LD_PRELOAD"] = library, ["FAKE_DNS"] = _directory.Path };
     }
 
-    /// <param name="answer">An IP address, <see cref="Refuses"/> or <see cref="Hangs"/>.</param>
+    /// <param name="answer">An IP address, <see cref="NoSuchName"/>, <see cref="Refuses"/> or <see cref="Hangs"/>.</param>
     public void Set(string name, string answer)
     {
         File.WriteAllText(_directory.Combine("next"), answer);
