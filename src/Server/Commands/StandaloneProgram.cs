@@ -4,6 +4,8 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Hosting;
 using Coordination.Server.Runtime;
+using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Storage;
 using Coordination.Server.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -18,6 +20,9 @@ internal sealed record ServeRequest(
 /// <summary>The server executable. It reads its configuration, serves in the foreground and exits with an <see cref="ExitCode"/>.</summary>
 internal static class StandaloneProgram
 {
+    /// <summary>How long a stop waits for slow clients. It is below the watchdog's limit, so that a client cannot make the stop fail.</summary>
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(Watchdog.StopSeconds - 5);
+
     /// <summary>Runs the server until a signal or a failure, and returns an <see cref="ExitCode"/>.</summary>
     public static async Task<int> RunAsync(string? file, IReadOnlyList<string> definitions)
     {
@@ -56,7 +61,11 @@ internal static class StandaloneProgram
         foreach (string warning in configuration.Warnings)
             log.Configuration(warning);
 
-        ServerEnvironment environment = new() { Loggers = loggers, OptionsAreValid = true };
+        WatchedDisk disk = new(PhysicalDisk.Instance);
+        ProcessEnd end = new(signal.Task, loggers.Dispose, static cause => Environment.Exit(cause is null ? ExitCode.Unexpected : ExitCode.Of(cause)));
+        using Watchdog watchdog = new(loggers.CreateLogger("Coordination.Server"), disk.DescribeWait, end);
+        watchdog.Start();
+        ServerEnvironment environment = new() { Loggers = loggers, OptionsAreValid = true, Disk = disk, Watchdog = watchdog };
         using CancellationTokenSource starting = new();
         Task<ServerHost> start = ServerHost.StartAsync(configuration.Options, environment, starting.Token);
         if (await Task.WhenAny(start, signal.Task) == signal.Task)
@@ -80,7 +89,8 @@ internal static class StandaloneProgram
         if (ended == server.Faulted)
             return ExitCode.Of(await server.Faulted);
 
-        await server.StopAsync(CancellationToken.None);
+        using CancellationTokenSource draining = new(DrainTimeout, TimeProvider.System);
+        await server.StopAsync(draining.Token);
         return server.Faulted.IsCompleted ? ExitCode.Of(await server.Faulted) : ExitCode.Stopped;
 
         void OnSignal(PosixSignalContext context)

@@ -1,5 +1,8 @@
 using System.Diagnostics.Metrics;
 using Coordination.Protocol;
+using Coordination.Server.Runtime;
+using Coordination.Server.Runtime.Persistence;
+using Coordination.Server.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -15,6 +18,7 @@ internal sealed class HostedCoordinationServer(
     : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     private ServerHost? _server;
+    private Watchdog? _watchdog;
 
     public ServerHost? Server => _server;
 
@@ -24,8 +28,11 @@ internal sealed class HostedCoordinationServer(
         if (BuildToolDetection.IsOpenApi)
             return;
 
-        ServerEnvironment environment = new() { Loggers = loggers, Meters = meters };
+        WatchedDisk disk = new(PhysicalDisk.Instance);
+        _watchdog = new Watchdog(loggers.CreateLogger("Coordination.Server"), disk.DescribeWait, end: null);
+        ServerEnvironment environment = new() { Loggers = loggers, Meters = meters, Disk = disk, Watchdog = _watchdog };
         _server = await ServerHost.StartAsync(options.Value, environment, cancellationToken);
+        _watchdog.Start();
         _ = StopHostWhenFaultedAsync(_server);
     }
 
@@ -39,7 +46,11 @@ internal sealed class HostedCoordinationServer(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => _server?.StopAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        _watchdog?.Dispose();
+        return _server?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 
     /// <summary>Starts <see cref="DisposeAsync"/> without waiting, for a service provider that is disposed synchronously.</summary>
     public void Dispose() => _ = Task.Run(async () => await DisposeAsync());

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using Coordination.Server.Consensus;
 using Coordination.Server.Network.Ensemble;
+using Coordination.Server.Runtime;
 using Coordination.Server.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -39,6 +40,9 @@ internal sealed record ServerEnvironment
 
     /// <summary>Resolves this server's own host name.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = Dns.GetHostAddressesAsync;
+
+    /// <summary>Watches the event loop once it runs, or null.</summary>
+    public Watchdog? Watchdog { get; init; }
 
     public IDisk Disk { get; init; } = PhysicalDisk.Instance;
 }

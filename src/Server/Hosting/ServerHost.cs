@@ -138,7 +138,7 @@ internal sealed class ServerHost : IAsyncDisposable
         {
             // Recovery takes time in proportion to the data, so it must not block the caller.
             host = await Task.Run(() => new ServerHost(options, environment, audit, cancellationToken), cancellationToken);
-            await host.ListenAsync(options, cancellationToken);
+            await host.ListenAsync(options, environment.Watchdog, cancellationToken);
             audit?.ServerStarted(succeeded: true);
             return host;
         }
@@ -263,7 +263,7 @@ internal sealed class ServerHost : IAsyncDisposable
         return clock.IsManual ? new ManualTimeRunner(runner, clock, isMember) : runner;
     }
 
-    private async Task ListenAsync(CoordinationServerOptions options, CancellationToken cancellationToken)
+    private async Task ListenAsync(CoordinationServerOptions options, Watchdog? watchdog, CancellationToken cancellationToken)
     {
         foreach (string warning in options.Warnings.Concat(IsolationWarnings.For(options)))
             _log.Configuration(warning);
@@ -277,6 +277,7 @@ internal sealed class ServerHost : IAsyncDisposable
             await _member.StartAsync(_loop, options, Context.Passwords, cancellationToken);
         _isRunning = true;
         _loop.Start();
+        watchdog?.Watch(_loop);
         new StatusMeter(_metrics.Meter, Status).Publish();
         (Context.Endpoint, Context.SecureEndpoint) = await _listeners.StartAsync(cancellationToken);
         if (Http is not null)

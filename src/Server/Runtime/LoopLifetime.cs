@@ -9,7 +9,10 @@ internal sealed class LoopLifetime
     private readonly TaskCompletionSource<Exception> _faulted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private bool _hasFailed;
+    private volatile Exception? _failure;
+
+    /// <summary>Why the loop has failed, or null. It is set before the loop aborts its connections.</summary>
+    public Exception? Failure => _failure;
 
     /// <summary>Completes with the cause after the loop has failed and aborted its connections.</summary>
     public Task<Exception> Faulted => _faulted.Task;
@@ -37,12 +40,12 @@ internal sealed class LoopLifetime
         _drained.TrySetResult();
     }
 
-    public void BeginFailure() => HasEnded = _hasFailed = true;
+    public void BeginFailure(Exception reason) => (HasEnded, _failure) = (true, _failure ?? reason);
 
     public void CompleteFailure(Exception reason) => _faulted.TrySetResult(reason);
 
     public void MarkDisposed() => _disposed.TrySetResult();
 
     public InvalidOperationException EndedException() =>
-        new(Volatile.Read(ref _hasFailed) ? "The server has failed. See its log for the cause." : "The server has stopped.");
+        new(_failure is not null ? "The server has failed. See its log for the cause." : "The server has stopped.");
 }

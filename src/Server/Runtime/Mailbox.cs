@@ -11,7 +11,11 @@ internal sealed class Mailbox
     private List<LoopInput> _waiting = [];
     private List<LoopInput> _taken = [];
     private volatile bool _hasWaiting;
-    private bool _isOwned;
+    private volatile bool _isOwned;
+    private int _takes;
+
+    /// <summary>A number that changes with every iteration, or null while the loop is idle. Reading it never blocks.</summary>
+    public int? Iteration => _isOwned ? Volatile.Read(ref _takes) : null;
 
     /// <summary>Whether inputs are waiting. It is only a hint, which the loop checks before it starts slow work.</summary>
     public bool HasWaiting => _hasWaiting;
@@ -36,6 +40,7 @@ internal sealed class Mailbox
     {
         lock (_gate)
         {
+            _takes = unchecked(_takes + 1);
             _taken.Clear();
             if (_waiting.Count == 0)
             {

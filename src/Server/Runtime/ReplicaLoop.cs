@@ -18,7 +18,7 @@ namespace Coordination.Server.Runtime;
 /// One thread at a time runs the loop, chosen by the <see cref="ILoopRunner"/>. Any exception in an iteration or from the disk is fatal:
 /// the loop stops acknowledging and aborts all connections.
 /// </summary>
-internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
+internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
 {
     private readonly Mailbox _mailbox = new();
     private readonly LoopLifetime _lifetime = new();
@@ -175,6 +175,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 
     private void Handle(in LoopInput input)
     {
+        LastInput = input.Kind;
         switch (input.Kind)
         {
             case LoopInputKind.Accepted:
@@ -258,7 +259,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 
     private void Fail(Exception reason, List<LoopInput> inputs)
     {
-        _lifetime.BeginFailure();
+        _lifetime.BeginFailure(reason);
         try
         {
             _traffic.AbortAll();
@@ -356,6 +357,22 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 
     /// <inheritdoc cref="LoopLifetime.Faulted"/>
     public Task<Exception> Faulted => _lifetime.Faulted;
+
+    /// <inheritdoc/>
+    public Exception? Failure => _lifetime.Failure;
+
+    /// <inheritdoc/>
+    public int? Iteration => _lifetime.Disposed.IsCompleted ? null : _mailbox.Iteration;
+
+    /// <inheritdoc/>
+    public LoopInputKind LastInput { get; private set; }
+
+    /// <inheritdoc/>
+    public void Wake()
+    {
+        if (!_lifetime.HasEnded)
+            PostBriefly(new LoopInput(LoopInputKind.Time));
+    }
 
     public RevocationGuard Revocations => _traffic.Revocations;
 

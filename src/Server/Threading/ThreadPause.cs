@@ -15,6 +15,13 @@ internal sealed class ThreadPause
         }
     }
 
+    /// <returns>False if the timeout passed first.</returns>
+    public bool Wait(TimeSpan timeout)
+    {
+        lock (_gate)
+            return _hasEnded || Monitor.Wait(_gate, timeout);
+    }
+
     public void End()
     {
         lock (_gate)
