@@ -5,25 +5,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Receives the results of a <see cref="ConfigurationLoader"/>, never on the client's I/O thread.</summary>
-internal interface IConfigurationReceiver
-{
-    /// <summary>Whether a snapshot from the server has been accepted.</summary>
-    bool IsLoaded { get; }
-
-    /// <summary>Applies the changes since the previous call. If the result is rejected, all current values are kept.</summary>
-    Task ApplyAsync(SubtreeChanges changes);
-
-    void Fail(Exception exception);
-}
-
 /// <summary>The background loop of a configuration source. It schedules reads and passes each result to the provider.</summary>
-internal sealed class ConfigurationLoader(
-    CoordinationConfigurationSource source,
-    ConfigurationRegistration registration,
-    IReadOnlyList<ZnodePath> roots,
-    IConfigurationReceiver provider,
-    ConfigurationLog log) : IDisposable
+internal sealed class ConfigurationLoader(CoordinationConfigurationSource source, ZnodePath[] roots, CoordinationConfigurationProvider provider) : IDisposable
 {
     /// <summary>
     /// The number of reload delays for which continuous writes can postpone a reload. If these delays add up to less than
@@ -85,7 +68,7 @@ internal sealed class ConfigurationLoader(
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         CancellationToken stop = _stop.Token;
         using BackgroundLoop loop =
-            new(registration.Client, source.Time, $"Loading configuration from {source.Root}", log.Failed);
+            new(provider.Registration.Client, source.Time, $"Loading configuration from {source.Root}", provider.Log.Failed);
         while (!stop.IsCancellationRequested)
         {
             try
@@ -109,8 +92,8 @@ internal sealed class ConfigurationLoader(
 
     private async Task ConnectAndWatchAsync(BackgroundLoop loop, CancellationToken stop)
     {
-        await using ICoordinationClient? own = registration.Client is null ? (source.ClientFactory ?? ConfigurationClient.Create)(source) : null;
-        ICoordinationClient client = _client = own ?? registration.Client!;
+        await using ICoordinationClient? own = provider.Registration.Client is null ? (source.ClientFactory ?? ConfigurationClient.Create)(source) : null;
+        ICoordinationClient client = _client = own ?? provider.Registration.Client!;
         try
         {
             // Even without ReloadOnChange, watch until the first load succeeds. A later change can create a missing root or fix rejected
@@ -135,13 +118,15 @@ internal sealed class ConfigurationLoader(
         try
         {
             bool isRequested = TakeRequests();
-            ISubtreeReader reader = _reader ??= await OpenReaderAsync(client, stop);
+            ISubtreeReader reader = _reader ??= await client.TryTrackChangesAsync(roots, Wake, stop) is { } tracker
+                ? new IncrementalSubtreeReader(client, roots, tracker, _copy)
+                : new RescanningSubtreeReader(client, roots, Wake);
             if (await reader.TryReadAsync(isRequested, stop) is not { } changes)
             {
                 if (reader.IsBroken)
                     CloseReader();
                 else
-                    log.Unsettled(reader.MaxPasses);
+                    provider.Log.Unsettled(reader.MaxPasses);
                 await DelayAsync(reader.IsBroken ? TimeSpan.Zero : source.ReloadDelay, stop);
                 return false;
             }
@@ -169,11 +154,6 @@ internal sealed class ConfigurationLoader(
             return false;
         }
     }
-
-    private async Task<ISubtreeReader> OpenReaderAsync(ICoordinationClient client, CancellationToken stop) =>
-        await client.TryTrackChangesAsync(roots, Wake, stop) is { } tracker
-            ? new IncrementalSubtreeReader(client, roots, tracker, _copy)
-            : new RescanningSubtreeReader(client, roots, Wake);
 
     private void CloseReader()
     {
@@ -210,14 +190,8 @@ internal sealed class ConfigurationLoader(
 
         using CancellationTokenSource timeout = new(delay, source.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
-        try
-        {
-            await _requested.Reader.WaitToReadAsync(either.Token);
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            // The delay has passed.
-        }
+        await Task.WhenAny(_requested.Reader.WaitToReadAsync(either.Token).AsTask());
+        stop.ThrowIfCancellationRequested();
     }
 
     /// <summary>

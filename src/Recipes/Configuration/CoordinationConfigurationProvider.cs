@@ -5,7 +5,7 @@ namespace Coordination.Recipes;
 
 /// <summary>Supplies the latest valid configuration from the server, or else the values of the fallback file, or else no values.</summary>
 /// <remarks>A change flows one way: <see cref="ApplyAsync"/> publishes it, and <see cref="Settle"/> notifies, evaluates, saves and reports.</remarks>
-internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IConfigurationReceiver, IDisposable
+internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDisposable
 {
     private readonly ZnodePath _root;
     private readonly ConfigurationKeys _keys;
@@ -32,7 +32,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         _deletions = new(source.Time);
         _fallbackWriter = new(source.Time);
         _progress = new(_root, roots, source.Layout);
-        _loader = new(source, registration, roots, this, Log);
+        _loader = new(source, roots, this);
         Values = registration.Immediate?.Values ?? ConfigurationValues.Empty;
     }
 
@@ -303,8 +303,20 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
         bool notifies;
         lock (_gate)
             (seen, notifies) = (_state, Interlocked.Exchange(ref _mustNotify, false));
-        if (notifies)
-            ListenerError = NotifyListeners();
+        try
+        {
+            if (notifies)
+            {
+                OnReload();
+                ListenerError = null;
+            }
+        }
+        catch (Exception e)
+        {
+            if (e.Message != ListenerError?.Message)
+                ConfigurationLog.LogListenerThrew(Log.Logger, _root.Value, e);
+            ListenerError = e;
+        }
 
         ConfigurationVerdict? verdict = Registration.Evaluate?.Invoke();
         lock (_gate)
@@ -356,20 +368,5 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, ICon
             _fallbackWriter.Save(file, FallbackFile.Combine(saved, next.SavedProven ?? saved));
         if (notify)
             _mustNotify = true;
-    }
-
-    /// <returns>What a listener threw, or null. The source must keep watching to receive the corrected value.</returns>
-    private Exception? NotifyListeners()
-    {
-        try
-        {
-            OnReload();
-            return null;
-        }
-        catch (Exception e)
-        {
-            ConfigurationLog.LogListenerThrew(Log.Logger, _root.Value, e);
-            return e;
-        }
     }
 }

@@ -25,19 +25,15 @@ internal sealed class FallbackWriter(TimeProvider time) : IDisposable
     }
 
     /// <summary>Makes a last attempt, because the next start may need the values.</summary>
-    public void Dispose()
+    public void Dispose() => Retry(isLast: true);
+
+    private void Retry(bool isLast = false)
     {
         lock (_gate)
         {
-            _isDisposed = true;
+            _isDisposed |= isLast;
             Attempt(isRetry: true);
         }
-    }
-
-    private void Retry()
-    {
-        lock (_gate)
-            Attempt(isRetry: true);
     }
 
     private void Attempt(bool isRetry)

@@ -65,7 +65,8 @@ internal sealed class IncrementalSubtreeReader(
             ZnodePath[] others = [.. _pending.Except(busy)];
             _pending.Clear();
             await ReadEachAsync(others, cancellationToken);
-            await ReadTogetherAsync([.. busy], cancellationToken);
+            if (busy.ToArray() is [_, ..] together)
+                Store(together, await client.GetManyAsync(together, cancellationToken));
             CollectChanges();
         }
 
@@ -119,12 +120,6 @@ internal sealed class IncrementalSubtreeReader(
     {
         foreach (ZnodePath[] group in paths.Chunk(MaxInFlight))
             Store(group, await Task.WhenAll(group.Select(path => client.TryGetAsync(path, cancellationToken).AsTask())));
-    }
-
-    private async Task ReadTogetherAsync(ZnodePath[] paths, CancellationToken cancellationToken)
-    {
-        if (paths.Length > 0)
-            Store(paths, await client.GetManyAsync(paths, cancellationToken));
     }
 
     private void Store(ZnodePath[] paths, IReadOnlyList<Znode?> znodes)

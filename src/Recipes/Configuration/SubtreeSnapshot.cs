@@ -67,7 +67,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
         }
 
         IEnumerable<Task<bool>> unchanged = read.Select(entry => IsUnchangedAsync(client, entry, cancellationToken));
-        IEnumerable<Task<bool>> stillAbsent = absent.Select(path => IsAbsentAsync(client, path, cancellationToken));
+        IEnumerable<Task<bool>> stillAbsent = absent.Select(async path => await client.ExistsAsync(path, cancellationToken) is null);
         bool[] same = await Task.WhenAll(unchanged.Concat(stillAbsent));
         return Array.TrueForAll(same, static s => s) ? new([.. read.Select(static e => e.Znode)]) : null;
     }
@@ -91,9 +91,6 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
             return null;
         }
     }
-
-    private static async Task<bool> IsAbsentAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken) =>
-        await client.ExistsAsync(path, cancellationToken) is null;
 
     private static async Task<bool> IsUnchangedAsync(ICoordinationClient client, Entry entry, CancellationToken cancellationToken) =>
         await client.ExistsAsync(entry.Znode.Path, cancellationToken) is { } stat

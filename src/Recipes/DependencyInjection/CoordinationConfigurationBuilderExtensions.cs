@@ -63,7 +63,9 @@ public static class CoordinationConfigurationBuilderExtensions
         }
 
         HostConfiguration.AddSource(builder.Services, configuration, source);
-        ConfigurationWriterServices.Add(builder, source);
+        object? key = builder.ServiceKey;
+        builder.Services.AddKeyedSingleton(key, (services, _) => new ConfigurationWriter(services.Recipes(key).Client, source));
+        builder.Services.AddKeyedSingleton<IConfigurationWriter>(key, (services, _) => services.OfClient<ConfigurationWriter>(key));
         return builder;
     }
 

@@ -26,6 +26,18 @@ internal sealed class StartupLoggers(IServiceProvider services) : IStartupServic
         Interlocked.Exchange(ref _attach, null)?.Invoke();
     }
 
+    public void TryAttach()
+    {
+        try
+        {
+            Attach();
+        }
+        catch (Exception)
+        {
+            // The loggers may need the configuration that failed to load, and must not hide that failure.
+        }
+    }
+
     public object? GetService(Type serviceType) => _isDeferring && serviceType == typeof(ILoggerFactory) ? this : services.GetService(serviceType);
 
     public ILogger CreateLogger(string categoryName)

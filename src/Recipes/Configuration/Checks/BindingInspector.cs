@@ -118,10 +118,7 @@ internal sealed class BindingInspector(bool isStrict)
 
         if (!TryBind(section, declared, out object? value))
         {
-            // If the options have a value for the key, the application has parsed the text itself.
-            if (bound != Unknown)
-                return false;
-            return isStrict || _collectionDepth > 0
+            return bound == Unknown && (isStrict || _collectionDepth > 0)
                 ? Add(new(key, $"is not {WithArticle(type.Name)}, so the binder drops its element.", $"{key} is not {WithArticle(type.Name)}."))
                 : Add(new(key, Warning: null, $"{DotNetInternals.ConversionStart} at '{key}' to type '{type}'.", Throws: !isReadOnly));
         }

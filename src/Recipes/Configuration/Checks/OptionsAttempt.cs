@@ -12,6 +12,9 @@ internal sealed record OptionsAttempt(PinnedValues Values, KeyReads Reads, objec
 
     public BindingFinding[] Findings { get; init; } = [];
 
+    /// <summary>Caches what binding the same sections from later values would find.</summary>
+    public Tuple<PinnedValues, BindingFinding[]>? Prediction { get; set; }
+
     /// <summary>Whether everything that was read still has the same value.</summary>
     public bool IsCurrent => AgreesWith([]);
 

@@ -63,9 +63,9 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
     public List<OptionsFailure> Failures()
     {
         List<OptionsFailure> failures = [.. _failed.Values.Where(failure => IsLive || failure.Attempt.IsCurrent)];
-        foreach (OptionsAttempt good in Successes.Where(good => !failures.Exists(failure => good.Covers(failure.Attempt))))
+        foreach (OptionsAttempt good in Successes.Where(good => !failures.Exists(failure => good.Covers(failure.Attempt))).ToArray())
         {
-            if (good.IsCurrent)
+            if (good is { Invalid.Length: > 0, IsCurrent: true })
                 failures.AddRange(good.Invalid.Select(member => new OptionsFailure(good, ReasonOf(member), IsRejection: false)));
             else if (!IsLive && FindingsOf(good).FirstOrDefault(static finding => finding.Throws) is { } unconvertible)
                 failures.Add(Log(new(good, unconvertible.Error!, IsRejection: true)));
@@ -79,12 +79,21 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
     /// <summary>Returns the findings of a run, with a prediction for the keys that have changed since.</summary>
     public IEnumerable<BindingFinding> FindingsOf(OptionsAttempt good)
     {
-        return good.IsCurrent
-            ? good.Findings
-            : good.Findings.Where(finding => !HasChanged(finding)).Concat(Inspect(good with { Values = [] }).Where(HasChanged));
+        if (good.Prediction is { Item1.AreLatest: true } cached)
+            return cached.Item2;
 
-        bool HasChanged(BindingFinding finding) => good.Values.Any(old =>
-            old.Value.Differs(old.Key.Values, finding.Key) || old.Value.Has(finding.Key) != old.Key.Values.Has(finding.Key));
+        PinnedValues now = [];
+        foreach (SnapshotProvider provider in good.Values.Keys)
+            now[provider] = provider.Values;
+
+        // If the options were created although the binder fails on a key, the application parses that key itself.
+        IEnumerable<BindingFinding> predicted = good.AgreesWith(now)
+            ? []
+            : Inspect(good with { Values = now }).Where(finding => !good.Findings.Any(old => old.Throws && old.Key == finding.Key));
+        return (good.Prediction = new(now, [.. good.Findings.Where(old => !old.Throws && !HasChanged(old)), .. predicted.Where(HasChanged)])).Item2;
+
+        bool HasChanged(BindingFinding finding) => now.Keys.Any(provider =>
+            good.Values[provider].Differs(now[provider], finding.Key) || good.Values[provider].Has(finding.Key) != now[provider].Has(finding.Key));
     }
 
     /// <summary>Runs setup code again that may have failed by chance, and refreshes the monitor if it now works.</summary>

@@ -130,12 +130,14 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
                 throw invalid;
             StartingValues.PreferValidFiles(_guards);
         }
-        finally
+        catch
         {
-            loggers.Attach();
+            loggers.TryAttach();
+            throw;
         }
 
-        // Creating the loggers has checked the log levels.
+        // Creating the loggers checks the log levels.
+        loggers.Attach();
         StartingValues.PreferValidFiles(_guards);
         (_guards.Changed, _guards.Starting) = (RequestReview, OnStarting);
         if (_configuration is not null)
@@ -155,20 +157,18 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         foreach (CoordinationConfigurationProvider provider in waiting.Where(static provider => provider.Registration.Immediate is not null))
             provider.Values = ConfigurationValues.Empty;
 
-        Array.ForEach(_sources, Connect);
+        foreach (CoordinationConfigurationSource source in _sources)
+        {
+            HostClient.Connect(services, source, source.Registration)?.EnsureStarted();
+            if (source.Registration is { Immediate.Error: { } error, HasTemporaryServer: false })
+                ExceptionDispatchInfo.Throw(error);
+            source.Registration.Immediate = null;
+        }
+
         foreach (CoordinationConfigurationProvider provider in Providers)
             provider.Log.Attach(_guards.Logger);
         _guards.Configuration = _configuration;
         Array.ForEach(waiting, static provider => provider.Load());
-    }
-
-    private void Connect(CoordinationConfigurationSource source)
-    {
-        ConfigurationRegistration registration = source.Registration;
-        HostClient.Connect(services, source, registration)?.EnsureStarted();
-        if (registration is { Immediate.Error: { } error, HasTemporaryServer: false })
-            ExceptionDispatchInfo.Throw(error);
-        registration.Immediate = null;
     }
 
     /// <summary>Connects a provider to the host's log and checks, and starts its status reports. This method is idempotent.</summary>

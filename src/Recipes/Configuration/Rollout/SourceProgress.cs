@@ -6,28 +6,23 @@ namespace Coordination.Recipes;
 /// <summary>Records the zxids that a configuration source has processed, and whether it applied or rejected them.</summary>
 internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, ConfigurationLayout layout)
 {
-    private readonly long[] _zxids = new long[subtrees.Length];
+    private readonly Dictionary<string, long> _zxids = new(StringComparer.Ordinal);
     private bool _hasResult;
     private string? _rejection;
     private bool _readFailed;
 
-    public long Zxid => _zxids.Max();
+    public long Zxid => _zxids.Values.DefaultIfEmpty().Max();
 
     /// <summary>Records the zxids of newly read changes, which count as applied unless <see cref="Reject"/> is called next.</summary>
     public void Advance(SubtreeChanges changes)
     {
-        if (changes.IsComplete)
-            Array.Clear(_zxids);
-        foreach (Znode znode in changes.Znodes.Values.OfType<Znode>())
+        foreach (ZnodePath subtree in subtrees)
         {
-            int i = Array.FindLastIndex(subtrees, znode.Path.IsAtOrBelow);
-            _zxids[i] = Math.Max(_zxids[i], InstanceReport.ZxidOf(znode));
-        }
-
-        for (int i = 0; i < subtrees.Length; i++)
-        {
-            if (changes.Znodes.TryGetValue(subtrees[i], out Znode? top) && top is null)
-                _zxids[i] = 0;
+            bool isDeleted = changes.Znodes.TryGetValue(subtree, out Znode? top) && top is null;
+            long zxid = changes.IsComplete ? 0 : _zxids.GetValueOrDefault(NameOf(subtree));
+            foreach (Znode znode in changes.Znodes.Values.OfType<Znode>().Where(znode => znode.Path.IsAtOrBelow(subtree)))
+                zxid = Math.Max(zxid, InstanceReport.ZxidOf(znode));
+            _zxids[NameOf(subtree)] = isDeleted ? 0 : zxid;
         }
 
         (_hasResult, _rejection, _readFailed) = (true, null, false);
@@ -40,11 +35,12 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     /// <returns>The status report, or null if the source has not reached a server yet.</returns>
     public InstanceReport? ToReport(string? otherRejection)
     {
-        // Two profiles can name the same subtree. Only the last of them has a recorded zxid, so let it overwrite the others.
         Dictionary<string, long> zxids = new(StringComparer.Ordinal);
-        for (int i = 0; i < subtrees.Length; i++)
-            zxids[RolloutPaths.Relative(subtrees[i], root).Value] = _zxids[i];
+        foreach (ZnodePath subtree in subtrees)
+            zxids[NameOf(subtree)] = _zxids.GetValueOrDefault(NameOf(subtree));
         string? rejection = (_rejection ?? otherRejection) is { } text ? InstanceReport.Clean(text) : null;
         return _hasResult ? new(Application: "", Environment.MachineName, Environment.ProcessId, layout, zxids, rejection, _readFailed) : null;
     }
+
+    private string NameOf(ZnodePath subtree) => RolloutPaths.Relative(subtree, root).Value;
 }

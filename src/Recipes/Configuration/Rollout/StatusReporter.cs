@@ -48,16 +48,17 @@ internal sealed class StatusReporter(
     private async Task RunAsync()
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
-        using var loop = new BackgroundLoop(
-            client, source.Time, $"Reporting the status of {source.Root}", e => ConfigurationLog.LogReportFailed(log.Logger, source.Root, _path.Parent.Value, e));
+        using var loop = new BackgroundLoop(client, source.Time, $"Reporting the status of {source.Root}", Warn);
         try
         {
             using IDisposable sessions = client.SessionChanges.Subscribe(_ => Wake(), static _ => { }, Dispose);
-            await foreach (bool _ in _wake.Reader.ReadAllAsync(_stop.Token))
+            while (await _wake.Reader.ReadAsync(_stop.Token))
             {
                 // Building the report reads the application's other sources, so leave the client's I/O thread first.
                 await Task.Yield();
-                if (await loop.RetryAsync(AttemptAsync, _stop.Token))
+                bool isSent = await loop.RetryAsync(() => ReportAsync(_stop.Token), _stop.Token);
+                _firstAttempt.Set();
+                if (isSent)
                     await Task.Delay(Interval, source.Time, _stop.Token);
             }
         }
@@ -71,16 +72,10 @@ internal sealed class StatusReporter(
         }
     }
 
-    private async Task<bool> AttemptAsync()
+    private void Warn(Exception error)
     {
-        try
-        {
-            return await ReportAsync(_stop.Token);
-        }
-        finally
-        {
-            _firstAttempt.Set();
-        }
+        ConfigurationLog.LogReportFailed(log.Logger, source.Root, _path.Parent.Value, error);
+        _firstAttempt.Set();
     }
 
     /// <returns>Whether a request was sent.</returns>
@@ -105,7 +100,7 @@ internal sealed class StatusReporter(
         {
             _sent = (data, session);
             if (!_hasWarned)
-                ConfigurationLog.LogReportFailed(log.Logger, source.Root, _path.Parent.Value, e);
+                Warn(e);
             _hasWarned = true;
         }
 

@@ -165,12 +165,14 @@ public sealed class ApplicationCodeTests : HostFixture
         Assert.Equal(1, connections);
     }
 
-    [Fact]
-    public async Task Text_that_the_application_parses_itself_is_not_rejected()
+    [Theory]
+    [InlineData("1", false)]
+    [InlineData("x", true)]
+    public async Task Text_that_the_application_parses_itself_is_not_rejected(string first, bool listsSection)
     {
-        await SetAsync("Retry:Count", "1");
-        using IHost host = BuildHost(static builder => builder.Services.AddOptions<Retry>()
-            .Configure<IConfiguration>(static (retry, values) => retry.Count = values["Retry:Count"]!.Length));
+        await SetAsync("Retry:Count", first);
+        using IHost host = BuildHost(builder => builder.Services.AddOptions<Retry>().Configure<IConfiguration>(
+            (retry, values) => retry.Count = (listsSection ? values.GetRequiredSection("Retry")["Count"] : values["Retry:Count"])!.Length));
         Assert.Equal(1, host.Services.GetRequiredService<IOptions<Retry>>().Value.Count);
 
         Assert.Equal(RolloutState.Applied, (await ChangeAsync("Retry:Count", "many")).State);

@@ -39,19 +39,28 @@ internal sealed class ValueHistory(SnapshotProvider provider)
 
     public void RecordReads(ConfigurationValues values, OptionsAttempt[] successes, bool isApproved)
     {
-        NotChecked = [.. NotChecked.Where(key => !ReadersOf(key).Any(read => !read.Differs(values, key)))];
-        foreach (string key in isApproved ? _unproven : [])
+        NotChecked = Array.FindAll(NotChecked, key => !ReadersOf(key).Any(run => HasSeen(run, key)));
+        if (!isApproved)
+            return;
+
+        // Keys that are read together are proven together, so that earlier values never mix two snapshots in one object.
+        _unproven.RemoveWhere(key => !Proven!.Differs(values, key));
+        HashSet<string> ready = [.. _unproven.Where(key => ReadersOf(key).Any())];
+        HashSet<OptionsAttempt> waiting = new(ReferenceEqualityComparer.Instance);
+        while (ready.Where(key => ReadersOf(key).Any(run => waiting.Contains(run) || !HasSeen(run, key))).ToArray() is [_, ..] held)
         {
-            if (ReadersOf(key).Any() && ReadersOf(key).All(read => !read.Differs(values, key)))
-                Proven = values.Keys.TryGetValue(key, out string? value) ? Proven!.With(key, value) : Proven!.Without(key);
-            if (!Proven!.Differs(values, key))
-                _unproven.Remove(key);
+            ready.ExceptWith(held);
+            waiting.UnionWith(held.SelectMany(ReadersOf));
         }
 
+        foreach (string key in ready)
+            Proven = values.Keys.TryGetValue(key, out string? value) ? Proven!.With(key, value) : Proven!.Without(key);
+
+        bool HasSeen(OptionsAttempt run, string key) => !run.Values.Of(provider).Differs(values, key);
+
         // The removal of a key is seen by listing a section.
-        IEnumerable<ConfigurationValues> ReadersOf(string key) => successes
-            .Where(run => run.Reads.Paths.Contains(key) || (!values.Keys.ContainsKey(key) && KeyReads.AncestorsOf(key).Any(run.Reads.Listed.Contains)))
-            .Select(run => run.Values.Of(provider));
+        IEnumerable<OptionsAttempt> ReadersOf(string key) => successes
+            .Where(run => run.Reads.Paths.Contains(key) || (!values.Keys.ContainsKey(key) && KeyReads.AncestorsOf(key).Any(run.Reads.Listed.Contains)));
     }
 
     public IEnumerable<ConfigurationValues> AppliedAfter(long sequence) =>
