@@ -96,6 +96,20 @@ public sealed class ConfigurationTests
         Assert.Equal(applied, (int)JsonNode.Parse(body)!["rollout"]!["applied"]!);
     }
 
+    [Fact]
+    public async Task Save_names_those_of_its_keys_that_an_instance_has_not_checked()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync(
+            "/:config-status/%2Fconfig/instance",
+            """{"application":"orders","host":"h","processId":1,"layout":0,"zxids":{"/":9223372036854775807},"notChecked":["Policy","Older"]}""");
+
+        (_, string body) = await site.PostAsync("save", new { path = "/config/Policy", text = "Amdin" });
+
+        JsonNode rollout = JsonNode.Parse(body)!["rollout"]!;
+        Assert.Equal((1, 0, """["Policy"]"""), ((int)rollout["applied"]!, (int)rollout["warningCount"]!, rollout["notChecked"]!.ToJsonString()));
+    }
+
     private static async Task SaveAsync(Site site, object change)
     {
         (HttpStatusCode status, string body) = await site.PostAsync("save", change);

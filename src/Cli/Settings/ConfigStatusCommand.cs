@@ -29,6 +29,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
                 Zxid = Formats.Hex(instance.Zxid),
                 instance.Reason,
                 Warnings = instance.Warnings.Select(static warning => new { warning.Key, warning.Message }),
+                instance.NotChecked,
             }));
         }
         else if (instances.Count > 0)
@@ -42,6 +43,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
         }
 
         store.Warn(RolloutText.WarningsOf(instances));
+        RolloutText.NoteUncheckedKeys(call, new(store.Writer.Root, instances));
         call.Output.Note(instances.Count == 0 ? RolloutText.NoInstances(store.Writer.Root.Value) : RolloutText.Summarize(instances));
         return instances.Count > 0 && instances.All(static instance => instance.State == RolloutState.Applied)
             ? ExitCodes.Success

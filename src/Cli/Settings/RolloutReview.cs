@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -32,10 +33,12 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         foreach (ConfigurationInstance instance in instances.Where(static instance => instance.State != RolloutState.Applied))
             call.Output.Note(RolloutText.Describe(instance));
         store.Warn(RolloutText.WarningsOf(instances));
+        RootStatus status = new RootStatus(store.Writer.Root, instances).After(commit);
+        RolloutText.NoteUncheckedKeys(call, status);
 
-        string summary = RolloutText.Summarize(instances);
+        string summary = RolloutText.Summarize(status.Instances);
         if (instances.Any(static instance => instance.State == RolloutState.Rejected))
-            return await HandleRejectionAsync(summary, cancellationToken);
+            return await HandleRejectionAsync(summary, await AdviseOnEarlierChangesAsync(instances, cancellationToken), cancellationToken);
         if (instances.Any(static instance => instance.State == RolloutState.Unknown))
             return Report(ExitCodes.Timeout, $"{summary} The configuration is stored. Check it later with 'config status'.");
 
@@ -52,16 +55,35 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         return ExitCodes.Success;
     }
 
-    private async Task<int> HandleRejectionAsync(string summary, CancellationToken cancellationToken)
+    /// <summary>Names the last revision that every instance could use, or returns null if it is unknown or directly precedes this change.</summary>
+    private async Task<string?> AdviseOnEarlierChangesAsync(IReadOnlyList<ConfigurationInstance> instances, CancellationToken cancellationToken)
+    {
+        if (instances.Where(static instance => instance.State == RolloutState.Rejected).Min(static instance => instance.LastGoodZxid) is not { } good)
+            return null;
+
+        try
+        {
+            ConfigurationRevision? firstBad = (await store.Writer.GetHistoryAsync(cancellationToken)).LastOrDefault(revision => revision.Zxid > good);
+            return firstBad is null || firstBad.Number >= commit.Revision
+                ? null
+                : $"An earlier change was rejected too. To return to the last good revision, run: {UndoText.CommandOf(call, store.Source, firstBad.Number - 1)}";
+        }
+        catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<int> HandleRejectionAsync(string summary, string? earlier, CancellationToken cancellationToken)
     {
         if (commit.Changes.Count == 0)
-            return Report(ExitCodes.CheckFailed, $"{summary} {Consequence}");
+            return Report(ExitCodes.CheckFailed, $"{summary} {Consequence} {earlier}".TrimEnd());
         if (!undoIfRejected && !await OfferUndoAsync(cancellationToken))
         {
             string advice = commit.Revision is { } revision
                 ? $"To undo it, run: {UndoText.CommandOf(call, store.Source, revision - 1)}"
                 : "It is not in the history, so undo it with 'config set'.";
-            return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {Consequence} {advice}");
+            return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {Consequence} {earlier ?? advice}");
         }
 
         try
@@ -74,7 +96,7 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
             throw new CliException(CliException.CodeOf(e), $"{summary} The change is stored, and its rollback failed. {e.Message}", e);
         }
 
-        throw new CliException(ExitCodes.CheckFailed, $"{summary} The change was rolled back.");
+        throw new CliException(ExitCodes.CheckFailed, $"{summary} The change was rolled back. {earlier}".TrimEnd());
     }
 
     private async Task<bool> OfferUndoAsync(CancellationToken cancellationToken)

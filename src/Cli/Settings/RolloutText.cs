@@ -1,4 +1,5 @@
 using Coordination.Cli.Znodes;
+using Coordination.Dashboard;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -21,6 +22,12 @@ internal static class RolloutText
         group LabelOf(instance) by warning into same
         select $"{same.Key.Message} ({ZnodeOptions.Some([.. same])})";
 
+    public static void NoteUncheckedKeys(Invocation call, RootStatus status)
+    {
+        if (status.NotChecked is [_, ..] keys)
+            call.Output.Note($"not checked: {ZnodeOptions.Some([.. keys])}. An instance checks a key only when it creates options from it.");
+    }
+
     /// <summary>Returns a sentence such as <c>0 applied, 3 rejected: Prices:Vat is not an Int32.</c></summary>
     public static string Summarize(IReadOnlyList<ConfigurationInstance> instances)
     {
@@ -28,7 +35,14 @@ internal static class RolloutText
 
         string unknown = Count(RolloutState.Unknown) is > 0 and var count ? Invariant($", {count} unknown") : "";
         int warnedCount = instances.Count(static instance => instance is { State: RolloutState.Applied, Warnings.Count: > 0 });
-        string warned = warnedCount > 0 ? Invariant($" ({warnedCount} with warnings)") : "";
+        int uncheckedCount = instances.Count(static instance => instance is { State: RolloutState.Applied, NotChecked.Count: > 0 });
+        string warned = (warnedCount, uncheckedCount) switch
+        {
+            (0, 0) => "",
+            (_, 0) => Invariant($" ({warnedCount} with warnings)"),
+            (0, _) => Invariant($" ({uncheckedCount} not checked)"),
+            _ => Invariant($" ({warnedCount} with warnings, {uncheckedCount} not checked)"),
+        };
         string? reason = instances.FirstOrDefault(static instance => instance.State == RolloutState.Rejected)?.Reason;
         return $"{Count(RolloutState.Applied)} applied{warned}, {Count(RolloutState.Rejected)} rejected{unknown}"
             + (reason is null ? "." : $": {reason.TrimEnd('.')}.");

@@ -11,6 +11,7 @@ export function outcome(status) {
     if (status.problem) return 'The rollout is unknown.';
     const counts = states.filter(([state]) => status[state] > 0).map(([state]) => `${status[state]} ${state}`);
     if (status.warningCount > 0) counts.push(count(status.warningCount, 'warning'));
+    if (status.notChecked.length > 0) counts.push('not checked');
     return counts.length > 0 ? `${counts.join(', ')}.` : 'No running instance reports for this configuration.';
 }
 
@@ -26,6 +27,8 @@ export function instances(status) {
         more > 0 && h('p', null, muted(`And ${more} more.`)),
         status.rejected > 0 && h('p', { class: 'consequence' }, 'The rejected values are still stored. Running instances keep their last valid options, '
             + 'but a new instance without a valid fallback file may fail to start.'),
+        status.notChecked.length > 0 && h('p', null, muted('Not checked, because an instance has created no options from them: '),
+            h('code', null, text(status.notChecked.join(', '), 500))),
         status.warnings.map(warning => h('p', { class: 'note warn' },
             processLabel(warning), warning.others > 0 && ` and ${count(warning.others, 'other')}`, ': ',
             !warning.message.includes(warning.key) && [h('code', null, text(warning.key)), ' '], text(warning.message, 500))),

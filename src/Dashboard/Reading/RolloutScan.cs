@@ -18,6 +18,13 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
         Instances.SelectMany(static instance => instance.Warnings, static (instance, warning) => (instance, warning))
             .ToLookup(static pair => pair.warning, static pair => pair.instance);
 
+    /// <summary>The changed keys that an instance applied without creating options from them.</summary>
+    public string[] NotChecked =>
+    [
+        .. Instances.Where(static instance => instance.State == RolloutState.Applied)
+            .SelectMany(static instance => instance.NotChecked).Distinct(StringComparer.OrdinalIgnoreCase),
+    ];
+
     public static async Task<RootStatus> ReadAsync(ZnodePath root, Func<Task<IReadOnlyList<ConfigurationInstance>>> read)
     {
         try
@@ -28,6 +35,13 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
         {
             return new(root, [], e.Message);
         }
+    }
+
+    /// <summary>Limits the keys that were not checked to those of one change.</summary>
+    public RootStatus After(ConfigurationCommit commit)
+    {
+        HashSet<string> changed = new(commit.Changes.Select(static change => change.Key), StringComparer.OrdinalIgnoreCase);
+        return this with { Instances = [.. Instances.Select(instance => instance with { NotChecked = [.. instance.NotChecked.Where(changed.Contains)] })] };
     }
 
     /// <summary>Counts the instances in each state, and lists a limited number of those that have not applied the configuration.</summary>
@@ -49,6 +63,7 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
                 ["state"] = instance.State == RolloutState.Rejected ? "rejected" : "unknown",
                 ["reason"] = instance.Reason,
             })),
+        ["notChecked"] = ViewJson.List(NotChecked.Select(static key => (JsonNode)key)),
         ["warningCount"] = Warnings.Count,
         ["warnings"] = ViewJson.List(Warnings.Take(MaxListed).Select(static instances => new JsonObject
         {

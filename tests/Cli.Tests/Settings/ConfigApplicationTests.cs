@@ -102,13 +102,44 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
         Assert.Equal("Vatt", instance.GetProperty("warnings")[0].GetProperty("key").GetString());
     }
 
+    [Fact]
+    public async Task A_change_is_not_checked_only_if_an_instance_says_so_about_one_of_its_keys()
+    {
+        await ReportAsync(rejection: null);
+
+        CommandResult result = await RunAsync("set policy Amdin --app orders --wait 10s");
+
+        result.Expect(ExitCodes.Success, "1 applied (1 not checked), 0 rejected.").Expect(ExitCodes.Success, "not checked: Policy.");
+        Assert.DoesNotContain("warning", result.Error, StringComparison.Ordinal);
+        (await RunAsync("set Vat 21 --app orders")).Expect(ExitCodes.Success, "1 applied, 0 rejected.");
+        Assert.Equal("Policy", (await RunAsync("status --app orders --json")).Json[0].GetProperty("notChecked")[0].GetString());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --wait 10s --rollback-if-rejected")]
+    public async Task After_two_rejected_values_the_printed_command_restores_the_last_good_revision(string options)
+    {
+        await RunAsync("set Vat 7 --app orders");
+        await RunAsync("set Vat 19 --app orders");
+        await ReportAsync("Vat is wrong.");
+        await RunAsync("set Vat 21% --app orders");
+
+        CommandResult result = await RunAsync($"set Vat 22% --app orders{options}");
+
+        (await RunAsync(result.Error.Split("run: coordination config ")[1].Trim())).Expect(ExitCodes.Success);
+        Assert.Equal("19", (await RunAsync("get Vat --app orders")).Output);
+    }
+
     /// <summary>Writes the report of a simulated instance that has processed every change.</summary>
     private async Task ReportAsync(string? rejection, params object[] warnings)
     {
         Dictionary<string, long> zxids = new() { ["/"] = long.MaxValue };
+        long? lastGoodZxid = (await _tool.Client.ExistsAsync("/orders/config/Vat"))?.Mzxid;
+        string[] notChecked = ["Policy"];
         await _tool.Client.CreateOrSetAsync(
             "/orders/:config-status/%2Fconfig/1",
-            JsonSerializer.Serialize(new { application = "orders", host = "h", processId = 1, layout = 0, zxids, rejection, warnings }));
+            JsonSerializer.Serialize(new { application = "orders", host = "h", processId = 1, layout = 0, zxids, rejection, warnings, notChecked, lastGoodZxid }));
     }
 
     private Task<CommandResult> RunAsync(string command) => _tool.RunAsync(["config", .. command.Split(' ')]);

@@ -68,6 +68,7 @@ public sealed class RolloutTests(Chromium chromium)
         await page.GetByLabel("Key", new() { Exact = true }).FillAsync("Prices:Vatt");
         await SaveAsync(window, "21");
         await window.ShowsAsync("warning", "#toast");
+        await window.ShowsAsync("Not checked", "dialog[open]");
         await window.ShowsAsync("Prices:Vatt", "dialog[open]");
         await window.ShowsAsync("Prices:Vatt", ".roots");
         await ShopTourTests.SaveAsync(page, "warning", ColorScheme.Light);
