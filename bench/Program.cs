@@ -8,6 +8,7 @@ using Coordination.Bench.Clients;
 using Coordination.Bench.Dashboard;
 using Coordination.Bench.Ensembles;
 using Coordination.Bench.Etcd;
+using Coordination.Bench.Hosts;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
@@ -42,6 +43,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     DashboardCommand.Create(),
     BackupCommand.Create(),
     ToolCommand.Create(),
+    HostStartCommand.Create(),
     PairedCommand.Create(),
     InheritedAclsCommand.Create(),
     DriveCommand.Create(),
