@@ -2,7 +2,6 @@ using Coordination.Caching;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Caching.Hybrid;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -46,14 +45,14 @@ public static class CoordinationCacheExtensions
         services.AddSingleton(s => new RemovalTracker(ClientOf(s), root, s.GetRequiredService<TimeProvider>(), LoggerOf(s)));
         services.AddSingleton(s =>
             new RemovalQueue(s.GetRequiredService<RemovalTracker>(), ClientOf(s), s.GetRequiredService<TimeProvider>(), LoggerOf(s)));
-        services.AddHostedService(static s => new StartupCheck(s));
 
         object innerKey = MoveToPrivateKey(services);
+        services.AddHostedService(s => new StartupCheck(s, innerKey, LoggerOf(s)));
         services.AddSingleton<HybridCache>(s =>
         {
             HybridCache inner = s.GetRequiredKeyedService<HybridCache>(innerKey);
             HybridCacheEntryFlags? defaultFlags = s.GetRequiredService<IOptions<HybridCacheOptions>>().Value.DefaultEntryOptions?.Flags;
-            var cache = new InvalidatingCache(
+            var cache = InvalidatingCache.Create(
                 inner,
                 new EntryStore(inner, defaultFlags ?? HybridCacheEntryFlags.None, LoggerOf(s)),
                 s.GetRequiredService<RemovalTracker>(),
@@ -84,21 +83,5 @@ public static class CoordinationCacheExtensions
             _ => new ServiceDescriptor(typeof(HybridCache), key, cache.ImplementationType!, cache.Lifetime),
         });
         return key;
-    }
-
-    /// <summary>Starts watching for removals when the host starts. Fails if a later registration replaced the invalidating cache.</summary>
-    private sealed class StartupCheck(IServiceProvider services) : IHostedService
-    {
-        public Task StartAsync(CancellationToken cancellationToken)
-        {
-            HybridCache cache = services.GetRequiredService<HybridCache>();
-            return services.GetRequiredService<RemovalTracker>().IsStarted
-                ? Task.CompletedTask
-                : throw new InvalidOperationException(
-                    $"{cache.GetType().Name} was registered as the HybridCache after AddCacheInvalidation, so removals would not reach other "
-                    + "instances. Register it before you call AddCacheInvalidation.");
-        }
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -32,7 +32,11 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
     /// <summary>Reads a header or tags. All such reads go through here, because concurrent reads of a key must have the same state type.</summary>
     public ValueTask<string?> ReadAsync(
         string innerKey, Func<CancellationToken, ValueTask<string?>> create, HybridCacheEntryOptions? options, CancellationToken cancellationToken) =>
-        inner.GetOrCreateAsync(innerKey, create, options, tags: null, cancellationToken);
+        inner.GetOrCreateAsync(innerKey, create, WithoutSize(options), tags: null, cancellationToken);
+
+    /// <summary>Writes a header or tags.</summary>
+    public ValueTask WriteAsync(string innerKey, string text, HybridCacheEntryOptions? options, CancellationToken cancellationToken) =>
+        inner.SetAsync(innerKey, text, WithoutSize(options), tags: null, cancellationToken);
 
     public ValueTask<string?> FindAsync(string innerKey, HybridCacheEntryOptions? options, CancellationToken cancellationToken) =>
         ReadAsync(innerKey, static _ => default, AddFlags(options, HybridCacheEntryFlags.DisableUnderlyingData), cancellationToken);
@@ -93,6 +97,10 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
             DeleteFailed(logger, e);
         }
     }
+
+    /// <summary>Drops the <c>LocalSize</c> of version 11, which describes the value and must not count again for its header.</summary>
+    private static HybridCacheEntryOptions? WithoutSize(HybridCacheEntryOptions? options) =>
+        options is null ? null : new() { Expiration = options.Expiration, LocalCacheExpiration = options.LocalCacheExpiration, Flags = options.Flags };
 
     [LoggerMessage(7002, LogLevel.Warning, "Cannot delete a removed entry from the distributed cache. It is not served, but stays until it expires.")]
     private static partial void DeleteFailed(ILogger logger, Exception exception);

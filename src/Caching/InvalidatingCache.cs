@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Caching.Hybrid;
 
@@ -8,7 +9,7 @@ namespace Coordination.Caching;
 /// The header is created before the factory runs, and a value is stored under the header's ID. A slow factory therefore writes only to an ID
 /// that readers have abandoned: it can neither restore a removed value nor overwrite a newer one. Deleting entries only frees space.
 /// </remarks>
-internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, RemovalTracker removals, RemovalQueue queue, bool allowStale)
+internal class InvalidatingCache(HybridCache inner, EntryStore store, RemovalTracker removals, RemovalQueue queue, bool allowStale)
     : HybridCache
 {
     private const HybridCacheEntryFlags NoWrites = HybridCacheEntryFlags.DisableLocalCacheWrite | HybridCacheEntryFlags.DisableDistributedCacheWrite;
@@ -21,38 +22,25 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
         HybridCacheEntryFlags.DisableLocalCacheRead | HybridCacheEntryFlags.DisableDistributedCacheRead,
     ];
 
-    public override async ValueTask<T> GetOrCreateAsync<TState, T>(
+    protected HybridCache Inner => inner;
+
+    /// <summary>Returns the subclass for the members that HybridCache 11 adds, if the application has its package.</summary>
+    [return: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)]
+    public static Type? FindVersion11() => Type.GetType("Coordination.Caching.Hybrid11.EntryContextCache, Coordination.Caching.Hybrid11");
+
+    public static InvalidatingCache Create(HybridCache inner, EntryStore store, RemovalTracker removals, RemovalQueue queue, bool allowStale) =>
+        FindVersion11() is { } subclass
+            ? (InvalidatingCache)Activator.CreateInstance(subclass, inner, store, removals, queue, allowStale)!
+            : new(inner, store, removals, queue, allowStale);
+
+    public override ValueTask<T> GetOrCreateAsync<TState, T>(
         string key,
         TState state,
         Func<TState, CancellationToken, ValueTask<T>> factory,
         HybridCacheEntryOptions? options = null,
         IEnumerable<string>? tags = null,
-        CancellationToken cancellationToken = default)
-    {
-        // Bypass the cache for a blank key. A suffix would make it valid, and unrelated callers would share one entry.
-        if (string.IsNullOrWhiteSpace(key))
-            return await store.BypassAsync(sharedKey: null, state, factory, options, cancellationToken).ConfigureAwait(false);
-
-        await removals.FirstLoad.WaitAsync(cancellationToken).ConfigureAwait(false);
-        var read = new Read(key, Buckets.Hash(key), HashesOf(tags), options, removals.State);
-        bool isUsable = removals.IsUsable(read.Removed, allowStale);
-        EntryHeader header = isUsable
-            ? await GetHeaderAsync(read, cancellationToken).ConfigureAwait(false)
-            : read.Removed.NewHeader(read.Hash, read.Tags);
-
-        // A removal enters the state before it leaves the queue, so checking in the opposite order cannot miss it.
-        long unpublished = Math.Max(queue.LatestFor(read.Hash, header.Tags), queue.LatestFor(read.Hash, read.Tags));
-        if (!isUsable || unpublished != 0 || read.Rejects(header))
-        {
-            // Nothing is stored, but callers that know of the same removals share one factory.
-            string shared = EntryStore.ValueKey(key, read.Removed.NewHeader(read.Hash, [.. header.Tags, .. read.Tags]).ValueId + (ulong)unpublished);
-            return await store.BypassAsync(shared, state, factory, options, cancellationToken).ConfigureAwait(false);
-        }
-
-        return read.Tags.AsSpan().ContainsAnyExcept(header.Tags)
-            ? await GetWithMoreTagsAsync(read, header, state, factory, cancellationToken).ConfigureAwait(false)
-            : await GetValueAsync(read, header, state, factory, cancellationToken).ConfigureAwait(false);
-    }
+        CancellationToken cancellationToken = default) =>
+        ReadEntryAsync(key, new Loader<TState, T>(state, factory), options, tags, cancellationToken);
 
     public override async ValueTask SetAsync<T>(
         string key,
@@ -71,7 +59,7 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
             // Store the value before its ID is published, so that every reader that learns of the change finds it.
             await removals.FirstLoad.WaitAsync(cancellationToken).ConfigureAwait(false);
             await Task.WhenAll(
-                StoreAsync(EntryStore.ValueKey(key, id), value),
+                inner.SetAsync(EntryStore.ValueKey(key, id), value, options, tags: null, cancellationToken).AsTask(),
                 StoreAsync(EntryStore.TagsKey(key, id), EntryHeader.FormatTags(tagHashes))).ConfigureAwait(false);
             change = queue.Add(Buckets.OfKey(hash), hash, id);
             await WaitUntilPublishedAsync(change).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -89,7 +77,7 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
         if (removed.FindSet(hash) is { } header && header.ValueId == id)
             await StoreAsync(EntryStore.HeaderKey(key, removed), (header with { Tags = tagHashes }).Format()).ConfigureAwait(false);
 
-        Task StoreAsync<TPart>(string innerKey, TPart part) => inner.SetAsync(innerKey, part, options, tags: null, cancellationToken).AsTask();
+        Task StoreAsync(string innerKey, string text) => store.WriteAsync(innerKey, text, options, cancellationToken).AsTask();
     }
 
     public override ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default)
@@ -106,6 +94,37 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
 
     public override ValueTask RemoveByTagAsync(IEnumerable<string> tags, CancellationToken cancellationToken = default) =>
         new(Task.WhenAll(NamesIn(tags).Select(RemoveTagAsync)).WaitAsync(cancellationToken));
+
+    protected async ValueTask<T> ReadEntryAsync<TState, T>(
+        string key, Loader<TState, T> loader, HybridCacheEntryOptions? options, IEnumerable<string>? tags, CancellationToken cancellationToken)
+    {
+        // Bypass the cache for a blank key. A suffix would make it valid, and unrelated callers would share one entry.
+        if (string.IsNullOrWhiteSpace(key))
+            return await store.BypassAsync(sharedKey: null, loader.State, loader.Factory, options, cancellationToken).ConfigureAwait(false);
+
+        await removals.FirstLoad.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var read = new Read(key, Buckets.Hash(key), HashesOf(tags), options, removals.State);
+        bool isUsable = removals.IsUsable(read.Removed, allowStale);
+        EntryHeader header = isUsable
+            ? await GetHeaderAsync(read, cancellationToken).ConfigureAwait(false)
+            : read.Removed.NewHeader(read.Hash, read.Tags);
+
+        // A removal enters the state before it leaves the queue, so checking in the opposite order cannot miss it.
+        long unpublished = Math.Max(queue.LatestFor(read.Hash, header.Tags), queue.LatestFor(read.Hash, read.Tags));
+        if (!isUsable || unpublished != 0 || read.Rejects(header))
+        {
+            // Nothing is stored, but callers that know of the same removals share one factory.
+            string shared = EntryStore.ValueKey(key, read.Removed.NewHeader(read.Hash, [.. header.Tags, .. read.Tags]).ValueId + (ulong)unpublished);
+            return await store.BypassAsync(shared, loader.State, loader.Factory, options, cancellationToken).ConfigureAwait(false);
+        }
+
+        return read.Tags.AsSpan().ContainsAnyExcept(header.Tags)
+            ? await GetWithMoreTagsAsync(read, header, loader, cancellationToken).ConfigureAwait(false)
+            : await GetValueAsync(read, header, loader, cancellationToken).ConfigureAwait(false);
+    }
+
+    protected ValueTask WriteHeaderAsync(Read read, EntryHeader header, CancellationToken cancellationToken) =>
+        store.WriteAsync(EntryStore.HeaderKey(read.Key, read.Removed), header.Format(), read.Options, cancellationToken);
 
     private static IEnumerable<string> NamesIn(IEnumerable<string>? names) =>
         (names ?? []).Where(static name => !string.IsNullOrWhiteSpace(name)).Distinct(StringComparer.Ordinal);
@@ -134,10 +153,13 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
     }
 
     private async ValueTask<T> GetValueAsync<TState, T>(
-        Read read, EntryHeader header, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
+        Read read, EntryHeader header, Loader<TState, T> loader, CancellationToken cancellationToken)
     {
-        string valueKey = EntryStore.ValueKey(read.Key, header.ValueId);
-        T value = await inner.GetOrCreateAsync(valueKey, state, factory, read.Options, tags: null, cancellationToken).ConfigureAwait(false);
+        ValueTask<T> reading = loader.ReadValue is { } readValue
+            ? readValue(read, header, cancellationToken)
+            : inner.GetOrCreateAsync(
+                EntryStore.ValueKey(read.Key, header.ValueId), loader.State, loader.Factory, read.Options, tags: null, cancellationToken);
+        T value = await reading.ConfigureAwait(false);
         if (read.Rejects(header))
             _ = store.DeleteValueAsync(read.Key, header.ValueId);
         return value;
@@ -148,21 +170,20 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
     /// would still lead to it after one of those tags was removed.
     /// </summary>
     private async ValueTask<T> GetWithMoreTagsAsync<TState, T>(
-        Read read, EntryHeader header, TState state, Func<TState, CancellationToken, ValueTask<T>> factory, CancellationToken cancellationToken)
+        Read read, EntryHeader header, Loader<TState, T> loader, CancellationToken cancellationToken)
     {
         // Only the first read copies a value into memory. Only the second can tell a stored default value from a miss.
         T found = await ReadAsync(HybridCacheEntryFlags.DisableUnderlyingData).ConfigureAwait(false);
         return default(T) is null && found is not null ? found : await ReadAsync(NoWrites).ConfigureAwait(false);
 
-        ValueTask<T> ReadAsync(HybridCacheEntryFlags flags) =>
-            GetValueAsync(read with { Options = store.AddFlags(read.Options, flags) }, header, state, LoadAsync, cancellationToken);
+        ValueTask<T> ReadAsync(HybridCacheEntryFlags flags) => GetValueAsync(
+            read with { Options = store.AddFlags(read.Options, flags) }, header, new Loader<TState, T>(loader.State, LoadAsync), cancellationToken);
 
         async ValueTask<T> LoadAsync(TState own, CancellationToken token)
         {
             EntryHeader tagged = (header with { Tags = [.. header.Tags.Union(read.Tags)] }).WithDerivedId();
-            string headerKey = EntryStore.HeaderKey(read.Key, read.Removed);
-            await inner.SetAsync(headerKey, tagged.Format(), read.Options, tags: null, token).ConfigureAwait(false);
-            return await GetValueAsync(read, tagged, own, factory, token).ConfigureAwait(false);
+            await WriteHeaderAsync(read, tagged, token).ConfigureAwait(false);
+            return await GetValueAsync(read, tagged, loader with { State = own }, token).ConfigureAwait(false);
         }
     }
 
@@ -204,7 +225,12 @@ internal sealed class InvalidatingCache(HybridCache inner, EntryStore store, Rem
         return read.Rejects(set) ? own : set;
     }
 
-    private readonly record struct Read(string Key, ulong Hash, ulong[] Tags, HybridCacheEntryOptions? Options, RemovalState Removed)
+    /// <summary>The caller's way to load a missing value.</summary>
+    /// <param name="ReadValue">If set, reads or creates a header's value in the inner cache. The factory then serves only uncached reads.</param>
+    protected readonly record struct Loader<TState, T>(
+        TState State, Func<TState, CancellationToken, ValueTask<T>> Factory, Func<Read, EntryHeader, CancellationToken, ValueTask<T>>? ReadValue = null);
+
+    protected readonly record struct Read(string Key, ulong Hash, ulong[] Tags, HybridCacheEntryOptions? Options, RemovalState Removed)
     {
         public bool Rejects(EntryHeader header) => Removed.IsRemoved(Hash, header, Tags);
     }

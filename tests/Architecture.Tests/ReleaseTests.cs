@@ -7,11 +7,11 @@ public sealed class ReleaseTests
 {
     private const string NamesFile = "names.txt";
 
-    /// <summary>The assemblies of all packages. The analyzers are omitted, because they run only in the compiler and have no API.</summary>
+    /// <summary>The assemblies of all packages, except those that have no API.</summary>
     private static readonly string[] Assemblies =
     [
         .. Repository.Files("*.csproj", "src").Select(static project => $"Coordination.{Path.GetFileNameWithoutExtension(project)}")
-            .Except(["Coordination.Analyzers"]),
+            .Except(["Coordination.Analyzers", "Coordination.Caching.Hybrid11"]),
     ];
 
     static ReleaseTests()
