@@ -2,6 +2,7 @@ version: 2
 updates:
   - package-ecosystem: nuget
     directories: [/, /tests/Slow]
+    exclude-paths: [src/LowestVersions.props]
     schedule:
       interval: monthly
     groups:

@@ -17,7 +17,8 @@ complain() {
     failures=$((failures + 1))
 }
 
-for project in Protocol Client Recipes Server AspNetCore Caching DataProtection Dashboard ServiceDiscovery Aspire.Hosting DistributedLock Orleans Cli; do
+for project in Protocol Client Recipes Server AspNetCore Caching Caching.Hybrid11 DataProtection Dashboard ServiceDiscovery \
+    Aspire.Hosting DistributedLock Orleans Cli; do
     id="Coordination.$project"
     package=$(find "$output" -name "$id.[0-9]*.nupkg")
     symbols=$(find "$output" -name "$id.[0-9]*.snupkg")
@@ -89,6 +90,28 @@ for name, (_, assembly) in packages.items():
             problems += 1
 sys.exit(1 if problems else 0)
 PYTHON
+
+# An application that names old versions must restore without a downgrade (NU1605). A private package folder avoids a stale build of ours.
+mkdir "$output/application"
+cat >"$output/application/Application.csproj" <<PROJECT
+<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework>
+    <NuGetAudit>false</NuGetAudit>
+    <RestoreAdditionalProjectSources>$output</RestoreAdditionalProjectSources>
+  </PropertyGroup>
+  <ItemGroup>
+    <PackageReference Include="Coordination.Caching;Coordination.DistributedLock;Coordination.Server;Coordination.ServiceDiscovery"
+                      Version="$(dotnet msbuild src/Client -getProperty:Version)" />
+    <PackageReference Include="Microsoft.Extensions.Caching.Hybrid;Microsoft.Extensions.Hosting;Microsoft.Extensions.Logging.Abstractions"
+                      Version="10.0.0" />
+    <PackageReference Include="Polly.Core" Version="8.5.0" />
+    <PackageReference Include="System.Reactive" Version="6.0.0" />
+  </ItemGroup>
+</Project>
+PROJECT
+dotnet restore "$output/application" --packages "$output/application/packages" --verbosity quiet ||
+    complain "an application with the lowest supported dependencies does not restore"
 
 cd "$output"
 export COORDINATION_CONFIG_DIR=$output/settings

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
 # Assembles one version of the .NET and ASP.NET Core runtimes from NuGet's runtime packs, in artifacts/runtimes/VERSION.
-# Run a program on it with: artifacts/runtimes/11.0.0/dotnet --roll-forward Major PROGRAM.dll
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

@@ -2,13 +2,13 @@
 # Runs every test, with higher counts than the gate and against the Native AOT server and tool. It needs Debian 12 and root.
 #
 #   eng/test-full.sh                              all parts
-#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", "swedish", or a test project's folder in tests/Slow
+#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", "swedish", "dotnet10", "dotnet11", or a folder in tests/Slow
 #
 # The last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-mapfile -t parts < <(echo fast; echo swedish; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
+mapfile -t parts < <(printf '%s\n' fast swedish dotnet10 dotnet11; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
 [ $# -gt 0 ] || set -- "${parts[@]}"
 for part in "$@"; do
     if ! printf '%s\n' "${parts[@]}" | grep --quiet --fixed-strings --line-regexp -- "$part"; then
@@ -34,6 +34,7 @@ prepare_slow_suite() {
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
     eng/install-peers.sh && eng/install-helm.sh && eng/install-kubernetes.sh &&
         eng/build-release.sh 0.1.0 && eng/build-release.sh 0.1.1 && eng/build-release.sh 0.2.0 Cli Caching ProductionApp &&
+        eng/build-release.sh 0.3.0 Cli Caching ProductionApp &&
         dotnet build tests/Slow/Slow.sln &&
         Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
 }
@@ -55,7 +56,18 @@ run_in_swedish() {
     return "$status"
 }
 
-if printf '%s\n' "$@" | grep --invert-match --line-regexp -e fast -e swedish >/dev/null; then
+# run_on_runtime VERSION: runs the tests of the SDK's libraries on that version of .NET and of Microsoft.Extensions.
+run_on_runtime() {
+    local project status=0
+    for project in tests/{Client,Recipes,Integrations,ServiceDiscovery,Slow/Frameworks}.Tests; do
+        dotnet build "$project" &&
+            timeout --kill-after=30 40m eng/run-on-runtime.sh "$1" "$project/bin/Debug/net10.0/Coordination.${project##*/}.dll" --no-progress \
+                --report-xunit-trx --report-xunit-trx-filename "$1-${project##*/}.trx" --results-directory "$results" || status=1
+    done
+    return "$status"
+}
+
+if printf '%s\n' "$@" | grep --invert-match --line-regexp -e fast -e swedish -e dotnet10 -e dotnet11 >/dev/null; then
     step "prepare the slow suite" prepare_slow_suite
     [ "$broken" -eq 0 ] || finish
     export COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
@@ -67,6 +79,8 @@ for part in "$@"; do
         step fast run_tests
     elif [ "$part" = swedish ]; then
         step swedish run_in_swedish
+    elif [ "$part" = dotnet10 ] || [ "$part" = dotnet11 ]; then
+        step "$part" run_on_runtime "${part#dotnet}.0.0"
     elif [ "$part" = Platform.Tests ]; then
         step "build the arm64 and Windows servers" eng/build-platforms.sh
         step "$part" run_tests --no-build --project "tests/Slow/$part"
