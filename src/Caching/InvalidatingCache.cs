@@ -9,6 +9,7 @@ namespace Coordination.Caching;
 /// The header is created before the factory runs, and a value is stored under the header's ID. A slow factory therefore writes only to an ID
 /// that readers have abandoned: it can neither restore a removed value nor overwrite a newer one. Deleting entries only frees space.
 /// </remarks>
+[SuppressMessage("Design", "MA0053:Make class sealed", Justification = "Coordination.Caching.Hybrid11 derives from it.")]
 internal class InvalidatingCache(HybridCache inner, EntryStore store, RemovalTracker removals, RemovalQueue queue, bool allowStale)
     : HybridCache
 {
