@@ -20,12 +20,14 @@ internal sealed record InstanceReport(
     IReadOnlyDictionary<string, long> Zxids,
     string? Rejection = null,
     bool ReadFailed = false,
-    IReadOnlyList<ConfigurationWarning?>? Warnings = null,
-    IReadOnlyList<string?>? NotChecked = null,
-    long? LastGoodZxid = null)
+    IReadOnlyList<ConfigurationWarning?>? Warnings = null)
 {
     public const int MaxListed = 50;
     private const int MaxTextLength = 500;
+
+    public IReadOnlyList<string?>? NotChecked { get; init; }
+
+    public long? LastGoodZxid { get; init; }
 
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
     public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
