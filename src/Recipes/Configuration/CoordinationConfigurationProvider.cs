@@ -342,13 +342,14 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (isApproved && verdict is not null && !IsStale)
             History.RecordApplied(Values, _progress.Zxid);
 
-        bool keepsFile = verdict is { IsProvisional: true } && !_state.HasChanged && FileValues is not null && History.Proven?.KeysThatDiffer(Values).Any() == true;
-        if (isApproved && !keepsFile)
+        bool awaitsStart = isApproved && verdict is { IsProvisional: true } && !_state.HasChanged
+            && FileValues?.KeysThatDiffer(Values).Any(key => History.Proven?.Differs(Values, key) == true) == true;
+        if (isApproved && !awaitsStart)
             MoveTo(State.Approving() with { SavedProven = Values.Keys.IsEmpty ? _state.SavedProven : History.Proven });
 
         // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
         string? rejection = verdict?.RejectionOf(this)?.Reason ?? (hasListenerFailed ? $"A change listener threw. {ConfigurationRejection.SeeLog}" : null);
-        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection);
+        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, isConfirmed: !awaitsStart);
         long? lastGood = report?.Rejection is null ? null : History.LastGoodZxid(verdict?.Rejections ?? []);
         string[] notChecked = History.NotChecked;
         _describe = () =>

@@ -171,6 +171,7 @@ public sealed class OptionsCheckTests : HostFixture
         await SetAsync("Prices:Vat", invalid);
         using IHost host = Build("plain", static builder => builder.Services.AddOptions<Prices>()
             .Configure<IHostEnvironment>(static (prices, environment) => prices.Name = environment.ApplicationName));
+        Assert.Equal(RolloutState.Unknown, Assert.Single(await ConfigurationRollout.GetInstancesAsync(Writer, "/config")).State);
 
         await host.StartAsync();
 
