@@ -1,6 +1,7 @@
 # The sidebar of the site. An entry without a name takes the title of its page.
 - name: Overview
   href: README.md
+- href: choosing.md
 - name: Getting started
   href: getting-started.md
 - href: production.md
