@@ -2,13 +2,13 @@
 # Runs every test, with higher counts than the gate and against the Native AOT server and tool. It needs Debian 12 and root.
 #
 #   eng/test-full.sh                              all parts
-#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", "swedish", "dotnet10", "dotnet11", or a folder in tests/Slow
+#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", "swedish", "dotnet10", "dotnet11", "site", or a folder in tests/Slow
 #
-# The last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
+# If tests ran, the last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-mapfile -t parts < <(printf '%s\n' fast swedish dotnet10 dotnet11; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
+mapfile -t parts < <(printf '%s\n' fast swedish dotnet10 dotnet11 site; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
 [ $# -gt 0 ] || set -- "${parts[@]}"
 for part in "$@"; do
     if ! printf '%s\n' "${parts[@]}" | grep --quiet --fixed-strings --line-regexp -- "$part"; then
@@ -67,7 +67,7 @@ run_on_runtime() {
     return "$status"
 }
 
-if printf '%s\n' "$@" | grep --invert-match --line-regexp -e fast -e swedish -e dotnet10 -e dotnet11 >/dev/null; then
+if printf '%s\n' "$@" | grep --invert-match --line-regexp -e fast -e swedish -e dotnet10 -e dotnet11 -e site >/dev/null; then
     step "prepare the slow suite" prepare_slow_suite
     [ "$broken" -eq 0 ] || finish
     export COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
@@ -81,6 +81,8 @@ for part in "$@"; do
         step swedish run_in_swedish
     elif [ "$part" = dotnet10 ] || [ "$part" = dotnet11 ]; then
         step "$part" run_on_runtime "${part#dotnet}.0.0"
+    elif [ "$part" = site ]; then
+        step site eng/build-site.sh
     elif [ "$part" = Platform.Tests ]; then
         step "build the arm64 and Windows servers" eng/build-platforms.sh
         step "$part" run_tests --no-build --project "tests/Slow/$part"
@@ -94,4 +96,7 @@ for part in "$@"; do
         step "$part" run_tests --no-build --project "tests/Slow/$part"
     fi
 done
+
+# The site has no tests, and the report fails a run without any.
+[ "$*" != site ] || exit "$broken"
 finish
