@@ -9,6 +9,9 @@ namespace Coordination.Server;
 /// </remarks>
 internal static class Program
 {
+    /// <summary>Ends the process without waiting for stuck threads. A server that an application hosts must never call it.</summary>
+    public static void Exit(Exception? failure) => Environment.Exit(failure is null ? ExitCode.Unexpected : ExitCode.Of(failure));
+
     private static Task<int> Main(string[] args)
     {
         return ServerCommandLine.RunAsync(args);

@@ -62,7 +62,7 @@ internal static class StandaloneProgram
             log.Configuration(warning);
 
         WatchedDisk disk = new(PhysicalDisk.Instance);
-        ProcessEnd end = new(signal.Task, loggers.Dispose, static cause => Environment.Exit(cause is null ? ExitCode.Unexpected : ExitCode.Of(cause)));
+        ProcessEnd end = new(signal.Task, loggers.Dispose, Program.Exit);
         using Watchdog watchdog = new(loggers.CreateLogger("Coordination.Server"), disk.DescribeWait, end);
         watchdog.Start();
         ServerEnvironment environment = new() { Loggers = loggers, OptionsAreValid = true, Disk = disk, Watchdog = watchdog };

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages about quorum TLS and SASL: events 860 to 879, and 920. Failures are rate-limited, as any host can cause them.</summary>
+/// <summary>Messages about the identity of peers: events 860 to 879, 907 and 920. Failures are rate-limited, as any host can cause them.</summary>
 internal sealed partial class PeerSecurityLog(ILogger logger, LogThrottle throttle)
 {
     public void Secured(string tls, string sasl) => LogSecured(logger, tls, sasl);
@@ -18,6 +18,12 @@ internal sealed partial class PeerSecurityLog(ILogger logger, LogThrottle thrott
     {
         if (throttle.ShouldLog(nameof(ElectionHandshakeFailed)))
             LogElectionHandshakeFailed(logger, server, reason);
+    }
+
+    public void ForeignIgnored(IPAddress address, long sid)
+    {
+        if (throttle.ShouldLog(nameof(ForeignIgnored)))
+            PeerCheckLog.LogForeignIgnored(logger, address, sid);
     }
 
     public void OwnCertificateDistrusted(string reason) => LogOwnCertificateDistrusted(logger, reason);

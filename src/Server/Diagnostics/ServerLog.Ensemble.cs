@@ -1,4 +1,3 @@
-using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Microsoft.Extensions.Logging;
@@ -100,12 +99,6 @@ internal sealed partial class ServerLog
         LogMember(logger, Invariant($"server.{own.Id}={own}"), members.Members.Count, accepted, current);
 
     public void ElectionUnreachable(long sid, string reason) => LogElectionUnreachable(logger, sid, reason);
-
-    public void ForeignIgnored(IPAddress address, long sid)
-    {
-        if (_throttle.ShouldLog(nameof(ForeignIgnored)))
-            PeerCheckLog.LogForeignIgnored(logger, address, sid);
-    }
 
     public void ElectionRefused(string remote, string reason)
     {

@@ -42,7 +42,7 @@ internal sealed class SenderScreen(ElectionTransport transport, PeerResolver res
             resolver.Forget(sender.Stream.Remote.Address);
         if (isIgnored)
         {
-            log.ForeignIgnored(sender.Stream.Remote.Address, sid);
+            log.PeerSecurity.ForeignIgnored(sender.Stream.Remote.Address, sid);
             transport.Release(sender);
         }
         else if (transport.IsOpen(sender) || (hasForeignData && match == HostMatch.Confirmed))
