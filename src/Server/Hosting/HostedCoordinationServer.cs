@@ -58,6 +58,10 @@ internal sealed class HostedCoordinationServer(
     private async Task StopHostWhenFaultedAsync(ServerHost server)
     {
         await server.Faulted;
+
+        // A service manager may not restart an application that reports success.
+        if (Environment.ExitCode == 0)
+            Environment.ExitCode = 1;
         lifetime.StopApplication();
     }
 }

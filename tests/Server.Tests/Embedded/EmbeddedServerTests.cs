@@ -135,6 +135,34 @@ public sealed class EmbeddedServerTests
         Assert.Null(await client.ReadFrameAsync());
     }
 
+    [Theory]
+    [InlineData(false, 0, 0)]
+    [InlineData(true, 0, 1)]
+    [InlineData(true, 7, 7)]
+    public async Task Application_reports_success_only_if_its_server_has_not_failed(bool fails, int ownCode, int expected)
+    {
+        using TempDirectory directory = new();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddLogging();
+        builder.Services.AddCoordinationServer(options => (options.DataDirectory, options.Port) = (directory.Path, 0));
+        using IHost host = builder.Build();
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        Environment.ExitCode = ownCode;
+        try
+        {
+            if (fails)
+                await host.Services.GetRequiredService<HostedCoordinationServer>().Server!.KillAsync();
+            else
+                host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            await host.WaitForShutdownAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
+            Assert.Equal(expected, Environment.ExitCode);
+        }
+        finally
+        {
+            Environment.ExitCode = 0;
+        }
+    }
+
     [Fact]
     public async Task Registering_a_server_twice_starts_it_once()
     {
