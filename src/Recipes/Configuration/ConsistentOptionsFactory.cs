@@ -45,7 +45,10 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
         // A value changed during binding. Retry only once, because a frequently written key could make a loop run forever.
         if (!attempt.IsCurrent)
             attempt = OptionsAttempt.Run(this, name);
-        if (attempt.Reads.Last is not null && guards.Configuration is not null)
+
+        // During a change, a setup step can fail before the step that reads the configuration.
+        bool usesConfiguration = attempt.Reads.Last is not null || (attempt.MayBeTransient && ChangeWorker.IsCurrentThread);
+        if (usesConfiguration && guards.Configuration is not null)
             return (TOptions)guards.Of(typeof(TOptions), name ?? Options.DefaultName).Resolve(this, attempt);
         if (attempt.Error is not null)
             ExceptionDispatchInfo.Throw(attempt.Error);

@@ -176,10 +176,14 @@ internal sealed class BindingInspector(bool isStrict)
                 empty++;
         }
 
+        // The strict walk runs inside the setup code, where inspecting an unknown key would count as the application's read of it.
         string[] names = [.. properties.Select(BindableType.KeyOf)];
-        foreach (IConfigurationSection child in isFramework ? [] : children.ExceptBy(names, static child => child.Key, StringComparer.OrdinalIgnoreCase))
+        foreach (IConfigurationSection child in isFramework || isStrict ? [] : children.ExceptBy(names, static child => child.Key, StringComparer.OrdinalIgnoreCase))
         {
-            if (Array.Find(names, name => IsMisspelling(child.Key, name)) is { } meant)
+            // A section such as ConnectionStrings is not a misspelling of a single value such as ConnectionString.
+            IEnumerable<PropertyInfo> similar = properties.Where(property => IsMisspelling(child.Key, BindableType.KeyOf(property)))
+                .Where(property => !BindableType.IsSingleValue(property.PropertyType) || !child.GetChildren().Any());
+            if (similar.Select(BindableType.KeyOf).FirstOrDefault() is { } meant)
                 Add(new(child.Path, $"matches no property of {type.Name}. Did you mean '{section.GetSection(meant).Path}'?", IsUnknownKey: true));
         }
 

@@ -46,4 +46,10 @@ internal sealed record OptionsAttempt(PinnedValues Values, KeyReads Reads, objec
 /// <param name="Reason">One or more sentences that contain no configuration value.</param>
 /// <param name="IsRejection">Whether a change caused the failure. Otherwise it is a warning, and blocks no change.</param>
 /// <param name="InUse">The earlier values that the application got instead, or null.</param>
-internal sealed record OptionsFailure(OptionsAttempt Attempt, string Reason, bool IsRejection, PinnedValues? InUse = null);
+internal sealed record OptionsFailure(OptionsAttempt Attempt, string Reason, bool IsRejection, PinnedValues? InUse = null)
+{
+    /// <summary>Whether a change listener got this result. A monitor keeps it until the next notification.</summary>
+    public bool IsInListener { get; init; }
+
+    public bool AwaitsRefresh => IsInListener && Attempt is { MayBeTransient: true, IsCurrent: true };
+}

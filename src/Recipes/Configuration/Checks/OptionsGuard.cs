@@ -45,15 +45,18 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
         good ??= Successes.Where(other => other.Covers(attempt)).MaxBy(static other => other.Sequence);
         OptionsAttempt? earlier = kept is not null && good is not null ? good with { Options = kept } : TryEarlierValues(setup, attempt, good);
-        if (earlier is null)
-            return attempt.Error is null ? Accept(attempt) : Fail(setup, attempt, workedBefore: good is not null);
 
-        // IOptions<T> keeps its first object, so one timeout must not leave it with old values.
-        if (attempt.MayBeTransient && _failed.IsEmpty && Run(setup) is var again && !again.IsWorseThan(earlier))
+        // One timeout must not leave IOptions<T> with old values, or a monitor with a cached exception.
+        OptionsAttempt? baseline = earlier ?? (ChangeWorker.IsCurrentThread ? good : null);
+        bool retries = attempt.MayBeTransient && _failed.IsEmpty;
+        if (retries && baseline is not null && Run(setup) is var again && !again.IsWorseThan(baseline))
         {
             ConfigurationLog.LogSetupRetried(host.Logger, Label, attempt.Error);
             return Accept(again);
         }
+
+        if (earlier is null)
+            return attempt.Error is null ? Accept(attempt) : Fail(setup, attempt, workedBefore: good is not null);
 
         Record(new(attempt with { Options = null }, ReasonOf(setup, attempt, earlier), IsRejection: true, earlier.Values));
         return earlier.Options!;
@@ -170,6 +173,10 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         bool hasRecovered = false;
         foreach ((string key, OptionsFailure failure) in _failed)
         {
+            // A request's success does not repair a monitor, so that failure stays for Retry.
+            if (failure.AwaitsRefresh && !IsLive && !ChangeWorker.IsCurrentThread)
+                continue;
+
             bool isDisproved = attempt.Covers(failure.Attempt) && failure.Attempt.AgreesWith(attempt.Values);
             if (IsLive || isDisproved || !failure.Attempt.IsCurrent)
                 isNew |= _failed.TryRemove(new(key, failure));
@@ -213,7 +220,7 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         if (before is null && _failed.Count >= OptionsGuards.Capacity)
             return;
 
-        _failed[slot] = failure;
+        _failed[slot] = failure with { IsInListener = ChangeWorker.IsCurrentThread || before is { AwaitsRefresh: true } };
         if (failure.InUse is not null || (failure.IsRejection && !IsLive))
             Log(failure);
         if (before is not { Attempt.IsCurrent: true } || before.Reason != failure.Reason || before.IsRejection != failure.IsRejection)

@@ -33,10 +33,13 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
             .Where(finding => finding.Warning is not null && stored.Has(finding.Key))
             .Where(finding => !finding.IsUnknownKey || !Successes.Any(other => other.Reads.Reach(finding.Key)))
             .Select(static finding => new ConfigurationWarning(finding.Key, $"'{finding.Key}' {finding.Warning}"));
+        IEnumerable<ConfigurationWarning> ofSetup = Failures.Where(static failure => !failure.IsRejection)
+            .Where(failure => failure.Attempt.Reads.Last is null || failure.Attempt.Reads.Touch(stored))
+            .Select(static failure => new ConfigurationWarning(
+                failure.Attempt.Reads.Roots.FirstOrDefault(""), $"{failure.Reason} No earlier stored values avoid this, so it blocks no other change."));
         return
         [
-            .. Failures.Where(failure => !failure.IsRejection && failure.Attempt.Reads.Touch(stored)).Select(static failure => new ConfigurationWarning(
-                failure.Attempt.Reads.Roots[0], $"{failure.Reason} No earlier stored values avoid this, so it blocks no other change.")).Distinct(),
+            .. ofSetup.Distinct(),
             .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
             .. provider.Lists?.Warnings(stored) ?? [],
             .. SourceConflicts.Find(stored, guards.Configuration!).Concat(ofBinding)

@@ -136,6 +136,58 @@ public sealed class ApplicationCodeTests : HostFixture
         await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => notified == 21, "the monitor has the new value");
     }
 
+    [Theory]
+    [InlineData("Prices:Vat", true, 21)]
+    [InlineData("Other", true, 19)]
+    [InlineData("Other", false, 19)]
+    public async Task One_timeout_during_a_change_does_not_break_the_monitor(string key, bool beforeBinding, int vat)
+    {
+        int timeouts = 0;
+        using IHost host = await StartAsync(Step(beforeBinding, prices => prices.Name = timeouts-- > 0 ? throw new TimeoutException("Slow vault.") : ""));
+        Assert.Equal(19, Current<Prices>(host).Vat);
+        timeouts = 1;
+
+        ConfigurationInstance instance = await ChangeAsync(key, "21");
+
+        Assert.Equal((RolloutState.Applied, vat), (instance.State, Current<Prices>(host).Vat));
+        Assert.Single(Log.Problems());
+        Assert.Contains("Slow vault.", Log.Text(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Monitor_that_fails_while_requests_succeed_is_reported_and_retried(bool beforeBinding)
+    {
+        var time = new ObservedTimeProvider();
+        bool needsRequest = false;
+        using IHost host = await StartAsync(Step(beforeBinding, prices => prices.Name = needsRequest ? _tenant.Value ?? throw new IOException() : ""), time);
+        int notified = Current<Prices>(host).Vat;
+        using IDisposable? listener = host.Services.GetRequiredService<IOptionsMonitor<Prices>>().OnChange(prices => notified = prices.Vat);
+        needsRequest = true;
+        await SetAsync("Prices:Vat", "21");
+        await UntilAsync(() => ConfigurationOf(host)["Prices:Vat"] == "21", "the change arrives");
+        for (int request = 0; request < 3; request++)
+        {
+            await ReviewAsync();
+            Assert.Equal(21, Request(host).Vat);
+        }
+
+        Task<ConfigurationInstance> settled = SettledAsync();
+        await time.AdvanceUntilAsync(settled, StatusReporter.Interval);
+        Assert.Equal(RolloutState.Applied, (await settled).State);
+        Assert.Single((await settled).Warnings);
+        needsRequest = false;
+
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => notified == 21, "the monitor has the new value");
+
+        Task ReviewAsync()
+        {
+            _tenant.Value = null;
+            return Task.Run(HostConfiguration.FindIn(ConfigurationOf(host)).Single().Review);
+        }
+    }
+
     [Fact]
     public async Task Container_needs_no_keyed_lookup_with_a_null_key()
     {
@@ -197,6 +249,7 @@ public sealed class ApplicationCodeTests : HostFixture
     {
         await SetAsync("Prices:Name", "c2hvcA==");
         await SetAsync("Prices:Hosts", "a,b");
+        await SetAsync("Prices:Names:de", "Laden");
         await SetAsync("Prices:Endpoints:Http:Url", "http://localhost");
         using IHost host = await StartAsync(static options => options.PostConfigure<IConfiguration>(static (prices, values) =>
             (prices.Name, prices.Hosts) = (System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(prices.Name!)), values["Prices:Hosts"]!.Split(','))));
@@ -320,6 +373,9 @@ public sealed class ApplicationCodeTests : HostFixture
         read(services.GetRequiredService<IConfiguration>());
         return new FakeLoggerProvider();
     });
+
+    private static Action<OptionsBuilder<Prices>> Step(bool beforeBinding, Action<Prices> step) => options => options.Services.Insert(
+        beforeBinding ? 0 : options.Services.Count, ServiceDescriptor.Singleton<IConfigureOptions<Prices>>(new ConfigureOptions<Prices>(step)));
 
     private Prices Request(IHost host, string tenant = "a")
     {
