@@ -21,6 +21,8 @@ internal static class BufferPool
 
     public static byte[] Rent(int length) => IsLarge(length) ? RentLarge(length) : ArrayPool<byte>.Shared.Rent(length);
 
+    public static byte[] RentExactly(int length) => IsLarge(length) ? GC.AllocateUninitializedArray<byte>(length) : Rent(length);
+
     public static void Return(byte[] bytes)
     {
         if (IsLarge(bytes.Length))

@@ -124,6 +124,21 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
             MoveTo(BufferPool.Rent(Math.Max(_length, 1)));
     }
 
+    /// <summary>Makes space for this many more bytes, without rounding a large array up to a power of two.</summary>
+    internal void GrowExactly(int space)
+    {
+        if (_bytes.Length - _length < space)
+            MoveTo(BufferPool.RentExactly(checked(_length + space)));
+    }
+
+    /// <summary>Empties the buffer and gives its array to the caller, who must return it to the <see cref="BufferPool"/>.</summary>
+    internal byte[] Detach()
+    {
+        byte[] bytes = _bytes;
+        (_bytes, _length) = (BufferPool.Rent(1), 0);
+        return bytes;
+    }
+
     private void MoveTo(byte[] target)
     {
         WrittenSpan.CopyTo(target);

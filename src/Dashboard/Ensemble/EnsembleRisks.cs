@@ -15,7 +15,10 @@ internal static class EnsembleRisks
 {
     /// <summary>Returns the risks, with causes before their symptoms.</summary>
     public static EnsembleRisk[] Find(EnsembleStatus status) =>
-        [.. DuplicateIds(status), .. LoopbackNames(status), .. FailedChecks(status), .. DifferingSettings(status), .. NonVoters(status)];
+    [
+        .. DuplicateIds(status), .. LoopbackNames(status), .. FailedChecks(status), .. DifferingSettings(status), .. NonVoters(status),
+        .. ClientCapacity.Check(status),
+    ];
 
     /// <summary>Names the voters that are not verified, or returns null if there are none.</summary>
     public static string? Unverified(FaultTolerance tolerance) => tolerance.Unverified is [_, ..] voters

@@ -73,7 +73,7 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
     private static partial void LogWatchRejected(ILogger logger, long session, IPEndPoint remote, string limit, string largest);
 
     [LoggerMessage(944, LogLevel.Warning,
-        "Rejected {Remote}: the memory for connections is full. The most connections are from {Largest}. Check these clients for a leak, "
+        "Rejected {Remote}: the memory for connections and watches is full. The most connections are from {Largest}. Check these clients for a leak, "
         + "lower maxClientCnxns, or give the server more memory. See docs/server/memory.md")]
     private static partial void LogTooManyConnections(ILogger logger, IPEndPoint remote, string largest);
 

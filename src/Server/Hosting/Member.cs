@@ -162,6 +162,7 @@ internal sealed class Member : IAsyncDisposable
             Time = _time,
         },
         StatusChanged = _statusChanged,
+        IsVoterDown = id => Array.Exists(Check.Read(), voter => voter.Server == id && voter.Verdict == Verdict.Failed),
         ObserverMasterPort = _options.ObserverMasterPort,
         Notify = _elections.Send,
         Configurations = _configurations,

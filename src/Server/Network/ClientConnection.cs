@@ -10,6 +10,11 @@ namespace Coordination.Server.Network;
 /// </summary>
 internal abstract class ClientConnection(IPEndPoint remoteAddress)
 {
+    public const int SmallBuffer = 2 << 10;
+
+    /// <summary>Larger output changes its owner, because a copy would double its memory.</summary>
+    private const int MaxCopied = 8 << 20;
+
     private byte[]? _received;
     private int _start;
     private int _end;
@@ -53,7 +58,11 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
     /// <summary>The size of a new receive buffer. The connection can keep it for as long as a request is incomplete or has to wait.</summary>
-    public int FirstBuffer { get; set; } = 16 << 10;
+    /// <remarks>TLS always delivers whole records, so a small buffer would save nothing there.</remarks>
+    public int FirstBuffer => HasSmallBuffers && !IsSecure ? SmallBuffer : 16 << 10;
+
+    /// <summary>Whether the server has too many connections to give this one full-size buffers.</summary>
+    public bool HasSmallBuffers { get; set; }
 
     /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read takes about <see cref="FirstBuffer"/> bytes.</summary>
     public int ReadTarget { get; set; } = int.MaxValue;
@@ -159,12 +168,19 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>Appends the bytes that were read into <see cref="GetReceiveSpace"/> to <see cref="Received"/>.</summary>
     protected void MarkReceived(int count) => _end += count;
 
-    /// <summary>Copies bytes that the socket did not accept, and sets <see cref="IsSending"/>.</summary>
-    protected void KeepUnsent(ReadOnlySpan<byte> bytes)
+    /// <summary>Stores the last <paramref name="count"/> bytes of the output, which the socket did not accept, and sets <see cref="IsSending"/>.</summary>
+    protected void KeepUnsent(FrameBuffer output, int count)
     {
-        (_unsent, _unsentStart, _unsentEnd) = (BufferPool.Rent(bytes.Length), 0, bytes.Length);
-        bytes.CopyTo(_unsent);
         IsSending = true;
+        if (count > MaxCopied)
+        {
+            (_unsentStart, _unsentEnd) = (output.Length - count, output.Length);
+            _unsent = output.Detach();
+            return;
+        }
+
+        (_unsent, _unsentStart, _unsentEnd) = (BufferPool.Rent(count), 0, count);
+        output.WrittenSpan[^count..].CopyTo(_unsent);
     }
 
     /// <summary>Removes bytes from the start of <see cref="UnsentBytes"/>.</summary>

@@ -16,7 +16,7 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
             return error;
 
         // Write the names first, so that a request rejected for its size does not set a watch.
-        long space = caller.MaxReplyBytes;
+        long space = SpaceFor(znode, state, caller, ref reply);
         if (WriteNames(znode, space, ref reply) > space)
             return ErrorCode.BadArguments;
         if (watch && !state.Watches!.AddChild(caller.Watcher, PathText.Of(path)))
@@ -43,6 +43,22 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
         }
 
         return size;
+    }
+
+    /// <summary>Returns the most bytes that the names may take, or 0 if they are known not to fit.</summary>
+    private static long SpaceFor(Znode znode, CommittedState state, ICaller caller, ref JuteWriter reply)
+    {
+        // A list is smaller than its tree, so most servers never have to measure one.
+        long space = caller.MaxReplyBytes;
+        if (state.Tree.MemoryBytes <= space / 2)
+            return space;
+
+        long size = sizeof(int);
+        for (Znode? child = znode.FirstChild; child is not null; child = child.Value.NextSibling)
+            size += sizeof(int) + child.Value.Name.Length;
+        reply.Flush();
+        bool isReserved = size > space / 2 && caller.TryReserveListing(size);
+        return isReserved || size <= space ? size : 0;
     }
 }
 

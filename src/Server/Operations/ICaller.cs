@@ -22,4 +22,7 @@ internal interface ICaller
     /// buffer holds all of a connection's unsent output, and overflowing that buffer would stop the server.
     /// </summary>
     long MaxReplyBytes { get; }
+
+    /// <summary>Asks for space for a list of children outside <see cref="MaxReplyBytes"/>. Flush the reply's writer first.</summary>
+    bool TryReserveListing(long bytes) => false;
 }

@@ -17,6 +17,9 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>No server runs in less memory, so a lower limit does not reduce the number of connections and watches further.</summary>
     private const long SmallestHeap = 128 << 20;
 
+    /// <summary>What the program and its runtime use outside the heap.</summary>
+    private const long RuntimeBytes = 32 << 20;
+
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
 
     /// <summary>How far the znodes of locks, elections and service registrations may exceed <see cref="TreeBytes"/>.</summary>
@@ -34,11 +37,22 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for the responses of one event loop iteration, and for the responses to one connection's queued reads.</summary>
     public long BurstBytes => Unit;
 
-    /// <summary>The limit for connections. Most of it is not on the heap: idle connections have no buffers, and TLS uses native memory.</summary>
-    public long ConnectionBytes => Math.Max(Limit, SmallestHeap) / 3;
+    /// <summary>The limit for connections and watches together: two thirds of what two trees leave. The buffers get the rest.</summary>
+    public long ClientBytes => Limit == long.MaxValue ? Limit : (Heap - (2 * TreeBytes)) / 3 * 2;
+
+    /// <summary>The memory outside the heap that is free for TLS. .NET limits the heap to three quarters of a container.</summary>
+    public long SpareNativeBytes => (Heap / 3) - RuntimeBytes;
+
+    /// <summary>How many connections get full-size buffers, which take up to 20 KiB more than small ones.</summary>
+    public int FullBuffers => Lower(int.MaxValue, 4 * Unit / (20 << 10));
+
+    /// <summary>Whether a server can run within the limit. If not, the limit is no evidence of the memory that the server has.</summary>
+    public bool CanHoldServer => Limit > FixedBytes;
 
     /// <summary>How many connections may wait for the start of their TLS handshake. Each needs up to 8 KiB.</summary>
-    public int WaitingHandshakes => Lower(int.MaxValue, Math.Max(Limit, SmallestHeap) / 32 / (8 << 10));
+    public int WaitingHandshakes => Lower(int.MaxValue, Heap / 32 / (8 << 10));
+
+    private long Heap => Math.Max(Limit, SmallestHeap);
 
     private long Unit => Math.Max(Limit / 64, 2L * MaxRequest);
 
@@ -49,7 +63,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     {
         long treeWithOldValues = 2 * treeBytes;
         long otherBuffers = 12 * Unit;
-        long free = Math.Max(Limit, SmallestHeap) - treeWithOldValues - otherBuffers - clientBytes;
+        long free = Heap - treeWithOldValues - otherBuffers - clientBytes;
 
         // A buffer can be twice as large as its content.
         return Math.Max(free / 2, 2 * Unit);
@@ -61,9 +75,10 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     public ReplicaOptions Apply(ReplicaOptions options) => options with
     {
         MaxTreeBytes = TreeBytes,
-        Watches = options.Watches with { Bytes = Math.Max(Limit, SmallestHeap) / 6 },
+        Watches = options.Watches with { Bytes = ClientBytes },
         MaxIdentityBytes = Unit,
         MaxOutputBytes = Math.Min(options.MaxOutputBytes, 8 * Unit),
+        MaxListingBytes = Math.Min(options.MaxOutputBytes, TreeBytes),
         MaxQueuedOutputBytes = Lower(options.MaxQueuedOutputBytes, 8 * Unit),
         MaxEventBytes = Math.Min(options.MaxEventBytes, 8 * Unit),
         MaxIterationOutputBytes = Math.Min(options.MaxIterationOutputBytes, BurstBytes),

@@ -250,8 +250,7 @@ internal sealed class Replica : IPeerEvents
     /// <inheritdoc cref="ReplySize.Estimate"/>
     public long? EstimateResponseSize(ClientLink link, ReadOnlySpan<byte> frame) => ReplySize.Estimate(link, _context.ReaderOf(frame), State, 0);
 
-    /// <summary>Sets the memory that is free for responses. A read with a larger response is rejected.</summary>
-    public void SetResponseMemory(long bytes) => _context.ResponseMemory = bytes;
+    public ResponseMemory ResponseMemory => _context.ResponseMemory;
 
     /// <summary>Closes the connections that cannot outlive <see cref="ReplaceState"/>.</summary>
     public void DisconnectForNewState() => _connections.CloseAll(static link => link.Session is not null, CloseReason.StateReplaced);

@@ -8,11 +8,7 @@ internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, Replica
 {
     public ReplicaOptions Options { get; } = options;
 
-    /// <summary>The memory that is currently free for responses.</summary>
-    public long ResponseMemory { get; set; } = long.MaxValue;
-
-    /// <summary>The current limit for one connection's responses.</summary>
-    public long MaxOutputBytes => Math.Min(Options.MaxOutputBytes, ResponseMemory);
+    public ResponseMemory ResponseMemory { get; } = new(options);
 
     public IPeer Peer { get; } = peer;
 

@@ -47,6 +47,9 @@ internal sealed record ReplicaOptions
     /// </summary>
     public long MaxOutputBytes { get; init; } = 1 << 30;
 
+    /// <summary>The limit for the one list of children that may exceed <see cref="MaxOutputBytes"/>. See <see cref="ResponseMemory"/>.</summary>
+    public long MaxListingBytes { get; init; }
+
     /// <summary>
     /// The limit for the unsent output of a connection with queued reads. Above it, the connection is closed. The server cannot postpone
     /// those reads until the client catches up, because that would delay other clients' writes. The runtime stops reading requests much

@@ -24,7 +24,7 @@ internal sealed class MemberDriver
         _peer = replica.Ensemble ?? throw new InvalidOperationException("The server is not a member of an ensemble.");
         _snapshots = snapshots;
         _statusChanged = member.StatusChanged;
-        Memory = new VoterMemory(replica.Statistics.TreeLimit, _peer.Membership, log.Memory);
+        Memory = new VoterMemory(replica.Statistics.TreeLimit, _peer.Membership, member.IsVoterDown, log.Memory);
         Learners = new LearnerTransport(member.Poll, new LearnerInputs(post, log), member.Links);
         Peers = new PeerIO(new PeerIODependencies
         {
@@ -75,7 +75,7 @@ internal sealed class MemberDriver
                 : new TransferOutcome(current.Status.Leader, null));
         }
 
-        Memory.FollowMembership();
+        Memory.Update(_replica.Statistics.TreeBytes);
         _snapshots.CheckStatus();
         if (current == _reported)
             return;

@@ -28,14 +28,19 @@ internal sealed class WatchTable
     /// <summary>The memory that all watches need.</summary>
     public long Bytes => _data.Bytes + _child.Bytes;
 
-    /// <summary>The used fraction of <see cref="WatchLimits.Bytes"/> or of <see cref="WatchLimits.Total"/>, whichever is higher.</summary>
-    public double Fullness => Math.Max((double)Bytes / Limits.Bytes, (double)Cost / Limits.Total);
+    /// <summary>The part of <see cref="WatchLimits.Bytes"/> that connections use. The runtime sets it.</summary>
+    public long ConnectionBytes { get; set; }
+
+    /// <summary>The used fraction of the memory or of <see cref="WatchLimits.Total"/>, whichever is higher.</summary>
+    public double Fullness => Math.Max((double)Bytes / MaxBytes, (double)Cost / Limits.Total);
 
     /// <summary>The last connection whose watch was rejected. The runtime clears it when it has logged that.</summary>
     public Watcher? LastRejected { get; set; }
 
     /// <summary>The name of the limit that caused the last rejection.</summary>
     public string LastExceeded { get; private set; } = "";
+
+    private long MaxBytes => Math.Max(1, Limits.Bytes - ConnectionBytes);
 
     private long Cost => Count + _data.Surplus + _child.Surplus;
 
@@ -63,8 +68,8 @@ internal sealed class WatchTable
         ? _data.PathAt(watcher.DataWatches.First, watcher)
         : _child.PathAt(watcher.ChildWatches.First, watcher);
 
-    /// <summary>Decides whether a connection may add watches of this total cost (<see cref="WatchLimits.CostOf"/>).</summary>
-    public bool TryAdmit(Watcher watcher, long more) => FindExceeded(watcher, more) is not { } limit || Reject(watcher, limit);
+    /// <summary>Decides whether a connection may restore watches of this total cost (<see cref="WatchLimits.CostOf"/>).</summary>
+    public bool TryAdmit(Watcher watcher, long more) => FindExceeded(watcher, more, isRestore: true) is not { } limit || Reject(watcher, limit);
 
     /// <summary>Adds a watch that <see cref="TryAdmit"/> has admitted.</summary>
     public void AddAdmitted(Watcher watcher, string path, WatcherType type)
@@ -169,7 +174,7 @@ internal sealed class WatchTable
     }
 
     /// <summary>Returns the name of the limit that more watches would exceed, or grants them and returns null.</summary>
-    private string? FindExceeded(Watcher watcher, long more)
+    private string? FindExceeded(Watcher watcher, long more, bool isRestore = false)
     {
         const string Total = "coordination.maxWatches";
         long wanted = watcher.WatchCost + more;
@@ -179,10 +184,10 @@ internal sealed class WatchTable
             return Total;
 
         // A client that only replaces its fired watches is not leaking, so it keeps its number of watches when the shares shrink.
-        if (wanted <= watcher.GrantedCost && Bytes < Limits.Bytes)
+        if (wanted <= watcher.GrantedCost && Bytes < MaxBytes)
             return null;
-        if (wanted > Limits.ShareAt(Fullness))
-            return Fullness > (double)Bytes / Limits.Bytes ? Total : "the memory limit";
+        if (wanted > WatchLimits.ShareAt(Fullness, MaxBytes, isRestore))
+            return Fullness > (double)Bytes / MaxBytes ? Total : "the memory limit";
 
         watcher.GrantedCost = Math.Max(watcher.GrantedCost, wanted);
         return null;

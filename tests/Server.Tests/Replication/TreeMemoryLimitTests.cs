@@ -123,15 +123,34 @@ public sealed class TreeMemoryLimitTests
         const string Others = "server.1=a:1:2\nserver.2=b:1:2\nserver.4=d:1:2:observer\n";
         Membership members = new(QuorumConfiguration.Parse($"{Others}server.3=c:1:2\n"));
         TreeLimit limit = new(long.MaxValue, 0);
-        VoterMemory voters = new(limit, members, new ServerLog(NullLogger.Instance, new MonotonicClock(new FakeTimeProvider())).Memory);
+        VoterMemory voters = new(limit, members, static _ => false, new ServerLog(NullLogger.Instance, new MonotonicClock(new FakeTimeProvider())).Memory);
         voters.Report(2, 364 << 20);
         voters.Report(3, 214 << 20);
         voters.Report(4, 100 << 20);
+        voters.Update(treeBytes: 0);
         Assert.Equal(50 << 20, limit.Bytes);
 
         members.Activate(QuorumConfiguration.Parse(Others).WithVersion(5));
-        voters.FollowMembership();
+        voters.Update(treeBytes: 0);
         Assert.Equal(100 << 20, limit.Bytes);
+    }
+
+    [Theory]
+    [InlineData(214, 51, true, true)]
+    [InlineData(214, 60, false, true)]
+    [InlineData(214, 60, true, false)]
+    [InlineData(2, 0, false, false)]
+    public void A_voters_limit_counts_only_if_that_can_help_the_voter(int memoryMiB, int treeMiB, bool isDown, bool counts)
+    {
+        Membership members = new(QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"));
+        TreeLimit limit = new(long.MaxValue, 0);
+        VoterMemory voters = new(limit, members, _ => isDown, new ServerLog(NullLogger.Instance, new MonotonicClock(new FakeTimeProvider())).Memory);
+        voters.Report(2, 364 << 20);
+        voters.Report(3, memoryMiB << 20);
+
+        voters.Update(treeMiB << 20);
+
+        Assert.Equal(counts ? 3 : 2, limit.Smallest?.Sid);
     }
 
     [Fact]

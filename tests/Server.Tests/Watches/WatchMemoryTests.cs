@@ -32,6 +32,17 @@ public sealed class WatchMemoryTests
     }
 
     [Fact]
+    public void Watches_get_three_quarters_of_what_connections_leave_and_restored_ones_get_more()
+    {
+        Table.ConnectionBytes = Limit / 2;
+
+        Leak(OpCode.Exists);
+        Assert.InRange(Table.Bytes / (Limit / 2.0), 0.75, 0.76);
+        Leak(OpCode.SetWatches2);
+        Assert.InRange(Table.Bytes / (Limit / 2.0), 0.875, 0.88);
+    }
+
+    [Fact]
     public void Large_client_can_replace_a_fired_watch_while_others_leak()
     {
         TestClient cache = _server.Connect();
@@ -63,9 +74,9 @@ public sealed class WatchMemoryTests
     {
         TestClient client = _server.Connect();
         client.Exists(firstRead);
-        string[] paths = [.. Enumerable.Range(0, 5001).Select(static i => $"/{i}")];
+        string[] paths = [.. Enumerable.Range(0, 10_001).Select(static i => $"/{i}")];
         client.Send(OpCode.SetWatches, new SetWatches(0, [], paths[1..], []), xid);
-        Assert.Equal((ErrorCode.Ok, 5000), (client.Next().Error, Table.Count));
+        Assert.Equal((ErrorCode.Ok, 10_000), (client.Next().Error, Table.Count));
 
         client.Send(OpCode.SetWatches, new SetWatches(0, [], paths[..1], []), xid);
         Assert.Equal((ErrorCode.BadArguments, isClosed), (client.Next().Error, client.Closed == CloseReason.WatchesRejected));

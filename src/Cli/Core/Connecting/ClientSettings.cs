@@ -28,6 +28,9 @@ internal static class ClientSettings
             ConnectTimeout = ConnectTimeout(settings),
             DisableMetrics = true,
             DisableTracing = true,
+
+            // The tool must be able to list, and so to delete, the children of any znode.
+            MaxReplySize = 1 << 30,
         };
         options.MaxRequestSize = settings.MaxRequestSize ?? options.MaxRequestSize;
         if (UsesTls(settings))

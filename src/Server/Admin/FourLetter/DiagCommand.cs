@@ -4,6 +4,7 @@ using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network.PeerChecks;
+using Coordination.Server.Runtime.Clients;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Admin;
@@ -17,9 +18,9 @@ internal static class DiagCommand
     /// </summary>
     private const long RecentMilliseconds = 5 * 60_000;
 
-    public static string Write(CommandContext server, ServerStatus status) => string.Concat(
+    public static string Write(CommandContext server, ServerStatus status, ClientMemory memory) => string.Concat(
         Problems(server, status).Concat(server.Ensemble is { } peer ? Ensemble(peer, server) : [])
-            .Concat(server.PeerCheck is { } check ? Checks(check) : []).Concat(Settings(server))
+            .Concat(server.PeerCheck is { } check ? Checks(check) : []).Concat(Memory(memory)).Concat(Settings(server))
             .Select(static line => string.Create(CultureInfo.InvariantCulture, $"{line.Key}\t{line.Value}\n")));
 
     private static IEnumerable<(string Key, string Value)> Problems(CommandContext server, ServerStatus status)
@@ -71,6 +72,14 @@ internal static class DiagCommand
                 yield return (Invariant($"differs.{voter.Server}.{setting}"), text);
         }
     }
+
+    private static IEnumerable<(string Key, string Value)> Memory(ClientMemory memory) => memory.Limit == long.MaxValue ? [] :
+    [
+        ("client_memory.heap", Invariant($"{memory.Heap}")),
+        ("client_memory.native", Invariant($"{memory.Native}")),
+        ("client_memory.limit", Invariant($"{memory.Limit}")),
+        ("client_memory.spare_native", Invariant($"{memory.SpareNative}")),
+    ];
 
     private static IEnumerable<(string Key, string Value)> Settings(CommandContext server)
     {

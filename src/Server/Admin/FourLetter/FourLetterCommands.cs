@@ -102,7 +102,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             "conf" => [ConfCommand.Write(context, outside!)],
             "cons" => ConnectionCommands.Write(client, traffic, brief: false),
             "crst" => [ResetConnections(traffic)],
-            "diag" => [DiagCommand.Write(context, StatusCollector.Collect(context, traffic))],
+            "diag" => [DiagCommand.Write(context, StatusCollector.Collect(context, traffic), traffic.Memory)],
             "dirs" => [Invariant($"datadir_size: {outside!.DataBytes}\nlogdir_size: {outside.LogBytes}\n")],
             "dump" => traffic.Share("dump", () => SessionDumpCommand.Write(context, traffic)),
             "envi" => [EnviCommand.Write()],

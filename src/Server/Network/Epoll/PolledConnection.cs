@@ -110,7 +110,7 @@ internal class PolledConnection(
 
             // After a send error, the unsent bytes are dropped. The next read reports the failure.
             if (count == TcpSocket.WouldBlock)
-                KeepUnsent(bytes.Span);
+                KeepUnsent(output, bytes.Length);
             break;
         }
 

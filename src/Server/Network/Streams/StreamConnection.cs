@@ -156,7 +156,7 @@ internal sealed class StreamConnection : ClientConnection
         // Copy the bytes, because the caller reuses its buffer while the stream's write may still be pending.
         if (!bytes.IsEmpty)
         {
-            KeepUnsent(bytes);
+            KeepUnsent(output, bytes.Length);
             EndSend();
         }
 

@@ -125,7 +125,10 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     ErrorCode ICaller.OwnershipError =>
         Session is { IsLocal: true, IsUpgrading: false } ? ErrorCode.EphemeralOnLocalSession : ErrorCode.Ok;
 
-    long ICaller.MaxReplyBytes => _context!.MaxOutputBytes - Output.Length;
+    long ICaller.MaxReplyBytes => _context!.ResponseMemory.MaxReplyBytes(this);
+
+    /// <inheritdoc/>
+    bool ICaller.TryReserveListing(long bytes) => _context!.ResponseMemory.TryReserveListing(this, bytes);
 
     /// <summary>
     /// The identities to forward to the leader. None is ever removed, so the cached array is current if its length matches.

@@ -74,6 +74,8 @@ internal sealed class ClientTraffic
     /// <inheritdoc cref="ConnectionDeadlines.SessionlessCount"/>
     public int SessionlessCount => _deadlines.SessionlessCount;
 
+    public ClientMemory Memory => _connections.Usage;
+
     /// <inheritdoc cref="SlowReaderGuard.UnreadBytes"/>
     public long UnreadBytes => _slowReaders.UnreadBytes;
 
@@ -97,7 +99,8 @@ internal sealed class ClientTraffic
         _timer.Now = now;
         _backpressure.BytesToLog = bytesToLog;
         _replies.BeginIteration();
-        _slowReaders.AdjustLimit(_connections.Bytes);
+        _replica.State.Watches!.ConnectionBytes = _connections.AdmittedBytes;
+        _slowReaders.AdjustLimit(_connections.AdmittedBytes);
         _largeReads.BeginIteration(now, UnreadBytes, _slowReaders.MaxUnreadBytes);
     }
 
@@ -397,7 +400,7 @@ internal sealed class ClientTraffic
 
         client.Connection.Send(client.Link.Output);
         client.Link.EventBytes = 0;
-        if (length > MaxKeptOutput)
+        if (length > MaxKeptOutput || client.Connection.HasSmallBuffers)
             client.Link.Output.Shrink(IdleOutput);
     }
 

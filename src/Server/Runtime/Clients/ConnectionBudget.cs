@@ -1,54 +1,65 @@
 using System.Net;
+using Coordination.Server.Network;
 using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Limits the memory of connections and sessions. New sessions are rejected before reconnects, and hosts with many connections before
-/// other hosts. The last part of the limit is kept for connections that have not sent a handshake, which include four-letter commands.
+/// Charges connections to the memory for clients, which they share with the watches. A handshake must leave free a part of what its host
+/// already uses, so the largest host is rejected first. A new session must leave more than a resumed one. The rest is kept for connections
+/// that have not sent a handshake, which include four-letter commands.
 /// </summary>
 internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies dependencies)
 {
-    /// <summary>An idle connection needs only 2 KiB, but any incomplete request keeps a receive buffer.</summary>
-    public const int PlainBytes = 16 << 10;
+    /// <summary>The objects of a connection, and the small buffer that an incomplete request keeps.</summary>
+    public const int PlainBytes = (2 << 10) + ClientConnection.SmallBuffer;
 
     public const int MinSessions = 16 << 10;
 
-    /// <summary>A host with fewer connections is not suspected of a leak.</summary>
-    private const int ManyPerHost = 16;
+    /// <summary>TLS delivers whole records, so an incomplete request keeps 16 KiB.</summary>
+    private const int TlsBytes = 24 << 10;
 
-    private const int TlsBytes = 40 << 10;
-    private const int SmallBuffer = 2 << 10;
+    /// <summary>What the TLS library holds outside the heap.</summary>
+    private const int TlsNativeBytes = 50 << 10;
 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
 
-    private readonly long _limit = dependencies.Limits.MaxConnectionBytes;
-    private readonly Dictionary<IPAddress, int> _admittedByHost = [];
-    private long _bytes;
-    private long _admittedBytes;
+    private readonly TrafficLimits _limits = dependencies.Limits;
+    private readonly Dictionary<IPAddress, long> _admittedByHost = [];
+    private Footprint _all;
+    private Footprint _admitted;
+    private int _withFullBuffers;
 
-    public long Bytes => _bytes;
+    public ClientMemory Usage => new(_admitted.Heap + replica.State.Watches!.Bytes, _admitted.Native, _limits.MaxClientBytes, _limits.SpareNativeBytes);
 
-    public bool IsExceeded => _bytes > _limit;
+    /// <summary>What the connections with a session take from the memory for clients.</summary>
+    public long AdmittedBytes => ChargeOf(_admitted);
+
+    public bool IsExceeded => FreeBeside(_all) < 0 && _all.Total - _admitted.Total > LastReserve;
+
+    private long LastReserve => _limits.MaxClientBytes / 128;
 
     public void Add(ConnectedClient client)
     {
-        _bytes += BytesOf(client);
-
-        // Full-size buffers for all connections would not fit beside the watches and a snapshot. TLS always delivers whole records.
-        if (_bytes > _limit / 4 && !client.Connection.IsSecure)
-            client.Connection.FirstBuffer = SmallBuffer;
+        _all += FootprintOf(client);
+        if (_withFullBuffers < _limits.MaxFullBuffers)
+            _withFullBuffers++;
+        else
+            client.Connection.HasSmallBuffers = true;
     }
 
     public void Remove(ConnectedClient client)
     {
-        _bytes -= BytesOf(client);
+        Footprint footprint = FootprintOf(client);
+        _all -= footprint;
+        if (!client.Connection.HasSmallBuffers)
+            _withFullBuffers--;
         if (!client.SentHandshake)
             return;
 
-        _admittedBytes -= BytesOf(client);
-        if (--_admittedByHost[HostOf(client)] == 0)
+        _admitted -= footprint;
+        if ((_admittedByHost[HostOf(client)] -= footprint.Total) == 0)
             _admittedByHost.Remove(HostOf(client));
     }
 
@@ -56,15 +67,17 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     public bool TryAdmit(ConnectedClient client, ReadOnlySpan<byte> handshake, IReadOnlyCollection<ConnectedClient> all)
     {
         bool isNew = AdmissionControl.SessionIdOf(handshake) == 0;
-        int ofHost = _admittedByHost.GetValueOrDefault(HostOf(client));
-        ReplicaStatistics statistics = replica.Statistics;
-        int sessions = statistics.SessionCount + statistics.LocalSessionCount;
-        if (_admittedBytes + BytesOf(client) > LimitFor(hasMany: ofHost >= ManyPerHost, isNew))
+        Footprint footprint = FootprintOf(client);
+        long ofHost = _admittedByHost.GetValueOrDefault(HostOf(client));
+        long reserve = (LastReserve + (ofHost / 32)) * (isNew ? 4 : 1);
+        if (FreeBeside(_admitted + footprint) < reserve)
         {
             ReportRejected(client, all);
             return false;
         }
 
+        ReplicaStatistics statistics = replica.Statistics;
+        int sessions = statistics.SessionCount + statistics.LocalSessionCount;
         if (isNew && sessions >= Math.Max(statistics.TreeLimit.Bytes / TreeBytesPerSession, MinSessions))
         {
             dependencies.Log.Memory.TooManySessions(client.Connection.RemoteAddress, sessions);
@@ -72,8 +85,8 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
             return false;
         }
 
-        _admittedBytes += BytesOf(client);
-        _admittedByHost[HostOf(client)] = ofHost + 1;
+        _admitted += footprint;
+        _admittedByHost[HostOf(client)] = ofHost + footprint.Total;
         return true;
     }
 
@@ -83,15 +96,24 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
         dependencies.Metrics.ConnectionRefused();
     }
 
-    private long LimitFor(bool hasMany, bool isNew) => _limit / 32 * ((hasMany, isNew) switch
-    {
-        (hasMany: true, isNew: true) => 24,
-        (hasMany: false, isNew: true) => 28,
-        (hasMany: true, isNew: false) => 29,
-        (hasMany: false, isNew: false) => 31,
-    });
-
     private static IPAddress HostOf(ConnectedClient client) => client.Connection.RemoteAddress.Address;
 
-    private static int BytesOf(ConnectedClient client) => client.Connection.IsSecure ? TlsBytes : PlainBytes;
+    private static Footprint FootprintOf(ConnectedClient client) => client.Connection.IsSecure ? new(TlsBytes, TlsNativeBytes) : new(PlainBytes, 0);
+
+    private long FreeBeside(Footprint connections) => _limits.MaxClientBytes - replica.State.Watches!.Bytes - ChargeOf(connections);
+
+    /// <summary>Native memory competes with the heap only once it exceeds what the container has beside the heap.</summary>
+    private long ChargeOf(Footprint connections) => connections.Heap + Math.Max(0, connections.Native - _limits.SpareNativeBytes);
+
+    private readonly record struct Footprint(long Heap, long Native)
+    {
+        public long Total => Heap + Native;
+
+        public static Footprint operator +(Footprint left, Footprint right) => new(left.Heap + right.Heap, left.Native + right.Native);
+
+        public static Footprint operator -(Footprint left, Footprint right) => new(left.Heap - right.Heap, left.Native - right.Native);
+    }
 }
+
+/// <summary>The bytes that connections and watches use on the heap and outside it, and the bytes that they may use there.</summary>
+internal readonly record struct ClientMemory(long Heap, long Native, long Limit, long SpareNative);

@@ -12,12 +12,16 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
 {
     /// <summary>Clients with a reading deadline. The timeout is the same for all, so the queue is ordered by deadline.</summary>
     private readonly Queue<ConnectedClient> _timed = new();
+    private long _limit = limits.MaxTotalUnread;
 
     /// <summary>The unread bytes of all clients, as last counted.</summary>
     public long UnreadBytes { get; private set; }
 
     /// <summary>The current limit for <see cref="UnreadBytes"/>.</summary>
-    public long MaxUnreadBytes { get; private set; } = limits.MaxTotalUnread;
+    public long MaxUnreadBytes => _limit == long.MaxValue ? _limit : _limit + (Lister?.CountedUnread ?? 0);
+
+    /// <inheritdoc cref="ResponseMemory.Lister"/>
+    private ConnectedClient? Lister => (ConnectedClient?)replica.ResponseMemory.Lister?.Owner;
 
     /// <summary>Fits <see cref="MaxUnreadBytes"/> into the memory that the tree, the watches and the connections leave free.</summary>
     public void AdjustLimit(long connectionBytes)
@@ -26,8 +30,8 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
             return;
 
         long allowed = budget.UnreadBytesBeside(replica.Statistics.TreeBytes, replica.State.Watches!.Bytes + connectionBytes);
-        MaxUnreadBytes = Math.Min(limits.MaxTotalUnread, allowed);
-        replica.SetResponseMemory(allowed);
+        _limit = Math.Min(limits.MaxTotalUnread, allowed);
+        replica.ResponseMemory.FreeBytes = allowed;
     }
 
     /// <summary>Updates <see cref="UnreadBytes"/> for a client, and starts its reading deadline if it has too many unread bytes.</summary>
@@ -39,6 +43,8 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         long unread = client.Unread;
         UnreadBytes += unread - client.CountedUnread;
         client.CountedUnread = unread;
+        if (unread < limits.PauseReadingAt)
+            EndListing(client);
         if (unread < limits.PauseReadingAt || client.ReadBy != 0)
             return;
 
@@ -54,6 +60,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     {
         UnreadBytes -= client.CountedUnread;
         client.CountedUnread = 0;
+        EndListing(client);
     }
 
     /// <summary>Whether a client with a full socket has so many unsent watch events that it must be disconnected.</summary>
@@ -126,11 +133,11 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         if (UnreadBytes <= MaxUnreadBytes)
             return largest;
 
-        ConnectedClient[] all = [.. clients];
+        ConnectedClient[] all = [.. clients.Where(client => client != Lister)];
         Array.Sort(all, static (one, other) => other.CountedUnread.CompareTo(one.CountedUnread) is var order and not 0
             ? order
             : one.Link.Id.CompareTo(other.Link.Id));
-        for (long excess = UnreadBytes - MaxUnreadBytes + (MaxUnreadBytes / 8); excess > 0; excess -= largest[^1].CountedUnread)
+        for (long excess = UnreadBytes - MaxUnreadBytes + (_limit / 8); excess > 0; excess -= largest[^1].CountedUnread)
         {
             ConnectedClient client = all[largest.Count];
             log.TotalUnreadExceeded(client.Connection.RemoteAddress, client.CountedUnread, MaxUnreadBytes);
@@ -139,6 +146,12 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         }
 
         return largest;
+    }
+
+    private void EndListing(ConnectedClient client)
+    {
+        if (replica.ResponseMemory.Lister == client.Link)
+            replica.ResponseMemory.Lister = null;
     }
 
     /// <summary>

@@ -70,8 +70,14 @@ internal sealed record TrafficLimits
     /// <summary>The most bytes reserved for partly received large requests. See <see cref="ReceiveBudget"/>.</summary>
     public long MaxReceivingBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The most memory for connections. See <see cref="ConnectionBudget"/>.</summary>
-    public long MaxConnectionBytes { get; init; } = long.MaxValue;
+    /// <summary>The most memory for connections and watches together. See <see cref="ConnectionBudget"/>.</summary>
+    public long MaxClientBytes { get; init; } = long.MaxValue;
+
+    /// <inheritdoc cref="MemoryBudget.SpareNativeBytes"/>
+    public long SpareNativeBytes { get; init; }
+
+    /// <inheritdoc cref="MemoryBudget.FullBuffers"/>
+    public int MaxFullBuffers { get; init; } = int.MaxValue;
 
     /// <summary>The largest request that counts as small. Every ping and handshake is smaller.</summary>
     public const int SmallRequest = 1 << 10;
@@ -94,7 +100,9 @@ internal sealed record TrafficLimits
     public TrafficLimits Within(MemoryBudget budget) => this with
     {
         MaxBytesInFlight = budget.InFlightBytes,
-        MaxConnectionBytes = budget.ConnectionBytes,
+        MaxClientBytes = budget.ClientBytes,
+        SpareNativeBytes = budget.SpareNativeBytes,
+        MaxFullBuffers = budget.FullBuffers,
         MaxReceivingBytes = budget.ReceivingBytes,
         MaxTotalUnread = MaxTotalUnread == long.MaxValue ? MaxTotalUnread : Math.Min(MaxTotalUnread, budget.UnreadBytes),
         UnreadBudget = MaxTotalUnread == long.MaxValue ? null : budget,

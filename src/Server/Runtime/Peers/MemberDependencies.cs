@@ -25,6 +25,9 @@ internal sealed record MemberDependencies
     /// <summary>Runs on the event loop when the member's role changes, or when it starts or stops serving clients.</summary>
     public Action<PeerStatus, bool>? StatusChanged { get; init; }
 
+    /// <summary>Whether this member's checks of a voter currently fail.</summary>
+    public Func<long, bool> IsVoterDown { get; init; } = static _ => false;
+
     public required NotificationSender Notify { get; init; }
 
     /// <summary>Persists the ensemble configuration. If null, a restarted member reverts to its initial configuration.</summary>

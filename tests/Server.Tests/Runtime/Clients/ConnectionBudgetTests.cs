@@ -11,13 +11,13 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Silent_connections_are_evicted_for_sessions_until_the_memory_is_full()
     {
-        using TrafficDriver server = new(new TrafficLimits { MaxConnectionBytes = 32 * ConnectionBudget.PlainBytes });
+        using TrafficDriver server = new(new TrafficLimits { MaxClientBytes = 32 * ConnectionBudget.PlainBytes });
         for (int round = 0; round < 2; round++)
         {
             for (int i = 0; i < 100; i++)
                 server.Dial();
-            Assert.Equal(24, Enumerable.Range(0, 40).Count(_ => TryOpenSession(server)));
-            Assert.InRange(server.Traffic.Clients.Count, 24, 32);
+            Assert.Equal(27, Enumerable.Range(0, 40).Count(_ => TryOpenSession(server)));
+            Assert.InRange(server.Traffic.Clients.Count, 27, 32);
             server.Traffic.DisconnectSessions();
         }
     }
@@ -25,13 +25,13 @@ public sealed class ConnectionBudgetTests
     [Fact]
     public void Hosts_with_many_connections_leave_memory_for_other_hosts()
     {
-        using TrafficDriver server = new(new TrafficLimits { MaxConnectionBytes = 64 * ConnectionBudget.PlainBytes });
-        Assert.Equal(48, Enumerable.Range(0, 100).Count(i => TryOpenSession(server, host: (byte)(1 + (i % 2)))));
-        Assert.Equal(8, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
+        using TrafficDriver server = new(new TrafficLimits { MaxClientBytes = 64 * ConnectionBudget.PlainBytes });
+        Assert.Equal(58, Enumerable.Range(0, 100).Count(i => TryOpenSession(server, host: (byte)(1 + (i % 2)))));
+        Assert.Equal(3, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
 
         // A host is judged by its open connections only.
         server.Traffic.DisconnectSessions();
-        Assert.Equal(48, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
+        Assert.Equal(55, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
         Assert.True(TryOpenSession(server, host: 1));
     }
 
@@ -43,7 +43,7 @@ public sealed class ConnectionBudgetTests
     {
         MemoryBudget budget = new(heapMiB << 20, MaxRequest: 1 << 20);
         Assert.True(budget.UnreadBytesBeside(budget.TreeBytes / 2, clientBytes: 0) >= budget.UnreadBytes);
-        Assert.InRange(budget.UnreadBytesBeside(budget.TreeBytes, budget.ConnectionBytes), 2 * budget.MaxRequest, budget.UnreadBytes / 2);
+        Assert.InRange(budget.UnreadBytesBeside(budget.TreeBytes, budget.ClientBytes), 2 * budget.MaxRequest, budget.UnreadBytes / 2);
     }
 
     [Fact]

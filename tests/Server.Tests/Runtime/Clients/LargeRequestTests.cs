@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Testing;
 
@@ -49,6 +50,29 @@ public sealed class LargeRequestTests
         Assert.InRange(server.Replica.Statistics.PacketsSent - before, 1, 28);
         server.RunAll();
         Assert.Equal(readers.Length, server.Replica.Statistics.PacketsSent - before);
+    }
+
+    [Fact]
+    public void One_client_at_a_time_can_list_more_children_than_the_limits_for_responses_allow()
+    {
+        using TrafficDriver server = new(
+            new TrafficLimits { MaxTotalUnread = 10_000, PauseReadingAt = 1000 },
+            new ReplicaOptions { SessionIdSeedMilliseconds = 1, MaxOutputBytes = 10_000, MaxListingBytes = Large });
+        ScriptedConnection[] clients = Connect(server, 3);
+        clients[2].Arrive(Frame(OpCode.Create, new CreateRequest($"/{new string('n', 50_000)}", [], Acl.Open, CreateMode.Persistent)));
+        server.RunAll();
+
+        clients[0].Window = 0;
+        Assert.Equal((true, false), (Lists(clients[0]), Lists(clients[1])));
+        clients[0].Take(Large);
+        Assert.True(Lists(clients[1]));
+
+        bool Lists(ScriptedConnection client)
+        {
+            client.Arrive(Frame(OpCode.GetChildren, new GetChildrenRequest("/", Watch: false)));
+            server.RunAll();
+            return !client.IsClosed && client.SentBytes + client.Unsent > 50_000;
+        }
     }
 
     [Fact]

@@ -14,13 +14,14 @@ internal sealed class CappedServers(ProcessEnsemble ensemble, Dictionary<string,
 
     public RunningProcess this[int server] => ensemble.Members[server].Process;
 
-    public static async Task<CappedServers> StartAsync(int count, int heapMiB, bool fsyncs = false, Dictionary<string, string>? settings = null)
+    public static async Task<CappedServers> StartAsync(
+        int count, int heapMiB, bool fsyncs = false, Dictionary<string, string>? settings = null, MemberKind kind = MemberKind.Current)
     {
         LinuxOnly.Require();
         Dictionary<string, string?> environment = new() { [HeapVariable] = HeapValue(heapMiB) };
         ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new()
         {
-            Kinds = [.. Enumerable.Repeat(MemberKind.Current, count)],
+            Kinds = [.. Enumerable.Repeat(kind, count)],
             Environment = environment,
             Steady = false,
             TickTime = 2000,

@@ -132,6 +132,25 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         }
     }
 
+    [Fact]
+    public async Task A_voter_that_is_too_small_for_the_tree_bounds_it_only_while_it_runs()
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192);
+        int leader = await servers.ServeAsync();
+        int small = (leader + 1) % 3;
+        using RawClient client = await servers.ConnectAsync(leader);
+        await WriteAllAsync(client, Enumerable.Range(0, 30).Select(static i => new MultiOperation(OpCode.Create, $"/n{i}", new byte[Megabyte], Acl.Open)));
+        await servers.KillAsync(small);
+        servers.SetHeap(128);
+        servers.Start(small);
+        await servers.LogsAsync(leader, $"Server {small + 1} has the smallest memory limit");
+        Assert.Equal(ErrorCode.NotReadOnly, (await client.CreateAsync("/more", [])).Header.Error);
+
+        await servers.KillAsync(small);
+
+        await Eventually.HoldsAsync(async () => (await client.CreateAsync("/more", [])).Header.Error == ErrorCode.Ok, servers.ToString);
+    }
+
     /// <summary>Clients overwrite a full tree at 10 MB/s, and each fsync of the follower takes 100 ms. It also pauses twice.</summary>
     [Fact]
     public async Task Returning_follower_with_a_slow_disk_catches_up_within_its_heap()
