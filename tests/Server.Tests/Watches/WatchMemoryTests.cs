@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Watches;
 
 public sealed class WatchMemoryTests
 {
-    private const int Limit = 1 << 20;
+    private const int Limit = 8 << 20;
 
     private readonly ReplicaDriver _server = new(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = WatchLimits.None with { Bytes = Limit } });
 
@@ -45,6 +45,7 @@ public sealed class WatchMemoryTests
     [Fact]
     public void Large_client_can_replace_a_fired_watch_while_others_leak()
     {
+        Table.ConnectionBytes = Limit - (1 << 20);
         TestClient cache = _server.Connect();
         for (int i = 0; i < 1000; i++)
             cache.Exists($"/{i}", watch: true);
@@ -60,7 +61,8 @@ public sealed class WatchMemoryTests
     [Fact]
     public void New_client_can_wait_for_a_lock_when_the_memory_for_watches_is_full()
     {
-        while (Table.Bytes < Limit)
+        Table.ConnectionBytes = Limit - (1 << 20);
+        while (Table.Fullness < 1)
             Leak(OpCode.Exists, padding: 60);
         Assert.Equal(ErrorCode.NoNode, _server.Connect().Exists("/lock", watch: true).Error);
     }
@@ -72,6 +74,7 @@ public sealed class WatchMemoryTests
     [InlineData(WellKnownXid.SetWatches, "/", true)]
     public void SetWatches_restores_all_or_none_and_disconnects_a_client_that_would_ignore_the_error(int xid, string firstRead, bool isClosed)
     {
+        Table.ConnectionBytes = Limit - (1 << 20);
         TestClient client = _server.Connect();
         client.Exists(firstRead);
         string[] paths = [.. Enumerable.Range(0, 10_001).Select(static i => $"/{i}")];

@@ -55,7 +55,7 @@ public sealed class MemoryTests : IAsyncDisposable
             Environment = new Dictionary<string, string?> { ["DOTNET_GCHeapHardLimit"] = $"{(long)heapMiB << 20:x}" },
             Configuration = new Dictionary<string, string> { ["forceSync"] = "no" },
         });
-        _tool.Environment["COORDINATION_SERVER"] = ensemble.ConnectionString;
+        _tool.Variables["COORDINATION_SERVER"] = ensemble.ConnectionString;
         return ensemble;
     }
 
