@@ -54,7 +54,7 @@ public sealed class RawClient : IDisposable
         if (receiveBuffer is { } size)
             socket.ReceiveBufferSize = size;
         if (from is not null)
-            socket.Bind(new IPEndPoint(from, 0));
+            BindToAddress(socket, from);
         await socket.ConnectAsync(server);
         return new RawClient(socket);
     }
@@ -221,6 +221,14 @@ public sealed class RawClient : IDisposable
         _socket.Dispose();
         _output.Dispose();
         _limit.Dispose();
+    }
+
+    private static void BindToAddress(Socket socket, IPAddress address)
+    {
+        // IP_BIND_ADDRESS_NO_PORT leaves the port to the connect. Otherwise each bind takes milliseconds once thousands of ports are in use.
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption(optionLevel: 0, optionName: 24, BitConverter.GetBytes(1));
+        socket.Bind(new IPEndPoint(address, 0));
     }
 
     private async Task<bool> FillAsync(Memory<byte> target)

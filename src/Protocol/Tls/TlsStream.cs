@@ -19,6 +19,8 @@ internal sealed class TlsStream(Stream network, RecordSplitter? splitter = null)
     /// <summary>The most plain text to encrypt at once. OpenSSL keeps a buffer for the largest write until the connection closes.</summary>
     private const int MaxRecord = 16 << 10;
 
+    private const int SmallRecord = 2 << 10;
+
     /// <summary>Bounds the ciphertext that waits for a peer that is not reading.</summary>
     private const int MaxChunk = 48 << 10;
 
@@ -31,6 +33,9 @@ internal sealed class TlsStream(Stream network, RecordSplitter? splitter = null)
 
     /// <summary>Whether ciphertext is waiting to be sent. Decrypting can produce some too.</summary>
     public bool HasOutput => !Cipher.Output.IsEmpty;
+
+    /// <summary>Whether to spend processor time on large messages to save about 30 KiB of native memory.</summary>
+    public bool SendsSmallRecords { get; set; }
 
     private CipherStream Cipher => (CipherStream)InnerStream;
 
@@ -117,7 +122,7 @@ internal sealed class TlsStream(Stream network, RecordSplitter? splitter = null)
         if (plainText.IsEmpty || Cipher.OutputLength >= MaxChunk)
             return false;
 
-        int space = Math.Min(MaxRecord, MaxChunk + ChunkOverhead - Cipher.OutputLength);
+        int space = Math.Min(SendsSmallRecords ? SmallRecord : MaxRecord, MaxChunk + ChunkOverhead - Cipher.OutputLength);
         record = plainText[..Math.Min(plainText.Length, space)];
         if (Cipher.Splitter is { } frames)
             record = record[..frames.TakeRecord(record.Span)];

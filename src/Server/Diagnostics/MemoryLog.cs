@@ -54,6 +54,12 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
             LogReconnectRejected(logger, session, remote);
     }
 
+    public void TlsReclaimed(IPEndPoint remote)
+    {
+        if (throttle.ShouldLog(nameof(TlsReclaimed)))
+            LogTlsReclaimed(logger, remote);
+    }
+
     [LoggerMessage(940, LogLevel.Information, "Server {Sid} has the smallest memory limit of the voters, so the tree may use {Limit} bytes")]
     private static partial void LogSmallestVoter(ILogger logger, long sid, long limit);
 
@@ -86,4 +92,9 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
         "Rejected a reconnect of session 0x{Session:x} at {Remote}, because its watches did not fit (event 943). The session expires "
         + "unless another member accepts it. See docs/server/memory.md")]
     private static partial void LogReconnectRejected(ILogger logger, long session, IPEndPoint remote);
+
+    [LoggerMessage(947, LogLevel.Warning,
+        "Disconnected {Remote} to free its TLS buffers, because the tree and the clients fill the memory. The client can resume its "
+        + "session. Give the server more memory. See docs/server/memory.md")]
+    private static partial void LogTlsReclaimed(ILogger logger, IPEndPoint remote);
 }

@@ -58,11 +58,10 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
     /// <summary>The size of a new receive buffer. The connection can keep it for as long as a request is incomplete or has to wait.</summary>
-    /// <remarks>TLS always delivers whole records, so a small buffer would save nothing there.</remarks>
-    public int FirstBuffer => HasSmallBuffers && !IsSecure ? SmallBuffer : 16 << 10;
+    public int FirstBuffer => HasSmallBuffers ? SmallBuffer : 16 << 10;
 
     /// <summary>Whether the server has too many connections to give this one full-size buffers.</summary>
-    public bool HasSmallBuffers { get; set; }
+    public bool HasSmallBuffers { get; private set; }
 
     /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read takes about <see cref="FirstBuffer"/> bytes.</summary>
     public int ReadTarget { get; set; } = int.MaxValue;
@@ -110,6 +109,8 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
 
     /// <summary>Releases the unused part of the receive buffer. Call it when reading pauses for a while.</summary>
     public virtual void TrimReceived() => Trim(ref _received, ref _start, ref _end);
+
+    public virtual void UseSmallBuffers() => HasSmallBuffers = true;
 
     public void Take(int count) => _start += count;
 

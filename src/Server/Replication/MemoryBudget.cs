@@ -17,9 +17,6 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>No server runs in less memory, so a lower limit does not reduce the number of connections and watches further.</summary>
     private const long SmallestHeap = 128 << 20;
 
-    /// <summary>What the program and its runtime use outside the heap.</summary>
-    private const long RuntimeBytes = 32 << 20;
-
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
 
     /// <summary>How far the znodes of locks, elections and service registrations may exceed <see cref="TreeBytes"/>.</summary>
@@ -40,11 +37,14 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for connections and watches together: two thirds of what two trees leave. The buffers get the rest.</summary>
     public long ClientBytes => Limit == long.MaxValue ? Limit : (Heap - (2 * TreeBytes)) / 3 * 2;
 
-    /// <summary>The memory outside the heap that is free for TLS. .NET limits the heap to three quarters of a container.</summary>
-    public long SpareNativeBytes => (Heap / 3) - RuntimeBytes;
+    /// <summary>
+    /// The memory outside the heap that is free for TLS. A container has a third more than the heap, because .NET takes 75% of it. The
+    /// runtime needs a fixed part of that third, and a third of the rest is a margin for garbage on the heap.
+    /// </summary>
+    public long SpareNativeBytes => (Heap - SmallestHeap) / 9 * 2;
 
-    /// <summary>How many connections get full-size buffers, which take up to 20 KiB more than small ones.</summary>
-    public int FullBuffers => Lower(int.MaxValue, 4 * Unit / (20 << 10));
+    /// <summary>How many connections get full-size buffers, which take up to 32 KiB more than small ones.</summary>
+    public int FullBuffers => Lower(int.MaxValue, 2 * Unit / (32 << 10));
 
     /// <summary>Whether a server can run within the limit. If not, the limit is no evidence of the memory that the server has.</summary>
     public bool CanHoldServer => Limit > FixedBytes;

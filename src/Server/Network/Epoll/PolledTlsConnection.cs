@@ -35,6 +35,13 @@ internal sealed class PolledTlsConnection(
     public override bool TrySetLowWaterMark(int bytes) => _isOverheadKnown && base.TrySetLowWaterMark(bytes == 1 ? 1 : bytes + RecordOverhead);
 
     /// <inheritdoc/>
+    public override void UseSmallBuffers()
+    {
+        base.UseSmallBuffers();
+        tls.SendsSmallRecords = true;
+    }
+
+    /// <inheritdoc/>
     public override void Preload(ReadOnlySpan<byte> bytes)
     {
         base.Preload(bytes);

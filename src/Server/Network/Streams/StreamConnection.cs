@@ -140,6 +140,13 @@ internal sealed class StreamConnection : ClientConnection
     }
 
     /// <inheritdoc/>
+    public override void UseSmallBuffers()
+    {
+        base.UseSmallBuffers();
+        (_stream as TlsStream)?.SendsSmallRecords = true;
+    }
+
+    /// <inheritdoc/>
     public override void TrimReceived()
     {
         if (_stage != ReadStage.Filling)

@@ -172,6 +172,7 @@ internal sealed class ClientTraffic
         IterationBudget budget = new(_limits, _dependencies.Clock);
         for (int reads = 0; client is { IsClosing: false, PendingCommand: 0, Response: null }; reads++)
         {
+            _connections.Growth.Observe(client);
             if ((!client.IsAttached && !Attach(client)) || !TakeFrames(client, ref budget))
                 return;
 
@@ -316,6 +317,8 @@ internal sealed class ClientTraffic
 
         if (UnreadBytes > _slowReaders.MaxUnreadBytes)
             _slowReaders.SelectLargest(Clients).ForEach(Abort);
+        if (_connections.IsOvergrown)
+            _connections.Reclaim(Abort);
         _metrics.UnreadBytes = UnreadBytes;
         _backpressure.ResumeAll();
         if (_largeReads.Next is not { } next)

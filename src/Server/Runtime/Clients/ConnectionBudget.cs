@@ -11,16 +11,15 @@ namespace Coordination.Server.Runtime.Clients;
 /// </summary>
 internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies dependencies)
 {
-    /// <summary>The objects of a connection, and the small buffer that an incomplete request keeps.</summary>
-    public const int PlainBytes = (2 << 10) + ClientConnection.SmallBuffer;
+    /// <summary>The objects of a busy connection and its session, and the small buffer that an incomplete request keeps.</summary>
+    public const int PlainBytes = (4 << 10) + ClientConnection.SmallBuffer;
 
     public const int MinSessions = 16 << 10;
 
-    /// <summary>TLS delivers whole records, so an incomplete request keeps 16 KiB.</summary>
-    private const int TlsBytes = 24 << 10;
+    private const int TlsBytes = PlainBytes + (3 << 10);
 
-    /// <summary>What the TLS library holds outside the heap.</summary>
-    private const int TlsNativeBytes = 50 << 10;
+    /// <summary>What OpenSSL holds outside the heap, before any <see cref="TlsGrowth"/>.</summary>
+    private const int TlsNativeBytes = 54 << 10;
 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
@@ -31,12 +30,29 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     private Footprint _admitted;
     private int _withFullBuffers;
 
+    public TlsGrowth Growth { get; } = new();
+
     public ClientMemory Usage => new(_admitted.Heap + replica.State.Watches!.Bytes, _admitted.Native, _limits.MaxClientBytes, _limits.SpareNativeBytes);
 
     /// <summary>What the connections with a session take from the memory for clients.</summary>
     public long AdmittedBytes => ChargeOf(_admitted);
 
     public bool IsExceeded => FreeBeside(_all) < 0 && _all.Total - _admitted.Total > LastReserve;
+
+    /// <summary>Whether grown TLS connections need more memory than the other clients and the tree leave unused.</summary>
+    public bool IsOvergrown => Growth.Bytes > 0 && ExcessGrowth > 0;
+
+    private long ExcessGrowth
+    {
+        get
+        {
+            if (_limits.MaxClientBytes == long.MaxValue)
+                return 0;
+
+            long unusedByTrees = 2 * Math.Max(0, replica.Statistics.TreeLimit.OwnBytes - replica.Statistics.TreeBytes);
+            return -FreeBeside(_admitted + new Footprint(0, Growth.Bytes)) - unusedByTrees;
+        }
+    }
 
     private long LastReserve => _limits.MaxClientBytes / 128;
 
@@ -46,13 +62,14 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
         if (_withFullBuffers < _limits.MaxFullBuffers)
             _withFullBuffers++;
         else
-            client.Connection.HasSmallBuffers = true;
+            client.Connection.UseSmallBuffers();
     }
 
     public void Remove(ConnectedClient client)
     {
         Footprint footprint = FootprintOf(client);
         _all -= footprint;
+        Growth.Remove(client);
         if (!client.Connection.HasSmallBuffers)
             _withFullBuffers--;
         if (!client.SentHandshake)
@@ -69,7 +86,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
         bool isNew = AdmissionControl.SessionIdOf(handshake) == 0;
         Footprint footprint = FootprintOf(client);
         long ofHost = _admittedByHost.GetValueOrDefault(HostOf(client));
-        long reserve = (LastReserve + (ofHost / 32)) * (isNew ? 4 : 1);
+        long reserve = (LastReserve + (ofHost / 48)) * (isNew ? 4 : 1);
         if (FreeBeside(_admitted + footprint) < reserve)
         {
             ReportRejected(client, all);
@@ -88,6 +105,16 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
         _admitted += footprint;
         _admittedByHost[HostOf(client)] = ofHost + footprint.Total;
         return true;
+    }
+
+    /// <summary>Disconnects grown TLS connections until there is a margin. Their clients resume their sessions on small ones.</summary>
+    public void Reclaim(Action<ConnectedClient> disconnect)
+    {
+        foreach (ConnectedClient client in Growth.InClosingOrder().TakeWhile(_ => ExcessGrowth > -LastReserve))
+        {
+            dependencies.Log.Memory.TlsReclaimed(client.Connection.RemoteAddress);
+            disconnect(client);
+        }
     }
 
     public void ReportRejected(ConnectedClient client, IReadOnlyCollection<ConnectedClient> all)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -7,21 +8,22 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Memory;
 
 /// <summary>Owns many clients whose sessions outlast a test without pings, and the certificates that they and their servers use.</summary>
-internal sealed class ClientFleet : IDisposable
+internal sealed class ClientFleet(int? receiveBuffer = null) : IDisposable
 {
     private const int MaxClients = 18_000;
     private const int SessionTimeout = 600_000;
 
     private readonly TempDirectory _directory = new();
     private readonly TestAuthority _authority = new();
-    private readonly List<RawClient> _clients = [];
+    private readonly ConcurrentBag<RawClient> _clients = [];
     private SslClientAuthenticationOptions? _tls;
 
     public bool UsesTls => _tls is not null;
 
     public void Dispose()
     {
-        _clients.ForEach(static client => client.Dispose());
+        foreach (RawClient client in _clients)
+            client.Dispose();
         _authority.Dispose();
         _directory.Dispose();
     }
@@ -72,8 +74,9 @@ internal sealed class ClientFleet : IDisposable
 
     public async Task<RawClient> DialAsync(MemberProcess member, IPAddress host)
     {
-        _clients.Add(await RawClient.DialAsync(member.Endpoint, receiveBuffer: 16 << 10, from: host));
-        return _clients[^1];
+        RawClient client = await RawClient.DialAsync(member.Endpoint, receiveBuffer, from: host);
+        _clients.Add(client);
+        return client;
     }
 
     public async Task<RawClient> ConnectAsync(MemberProcess member, IPAddress host, ConnectResponse? session = null)

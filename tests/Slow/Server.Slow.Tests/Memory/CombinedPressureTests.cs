@@ -16,7 +16,7 @@ public sealed class CombinedPressureTests(ITestOutputHelper output) : IAsyncDisp
 
     private static readonly IPAddress LeakingHost = IPAddress.Parse("127.0.0.2");
 
-    private readonly ClientFleet _fleet = new();
+    private readonly ClientFleet _fleet = new(receiveBuffer: 16 << 10);
     private CappedServers? _servers;
 
     public async ValueTask DisposeAsync()

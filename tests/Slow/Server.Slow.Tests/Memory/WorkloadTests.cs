@@ -7,29 +7,27 @@ namespace Coordination.Server.Tests.Memory;
 [Collection(nameof(Exclusive))]
 public sealed class WorkloadTests(ITestOutputHelper output)
 {
-    private static readonly Dictionary<string, Func<Workloads, Task>> Ordinary = new()
-    {
-        ["watches move"] = static run => run.FailOverAsync(clients: 60, watches: 20_000),
-        ["idle clients move"] = static run => run.FailOverAsync(clients: 9000, watches: 0),
-        ["TLS clients move"] = static run => run.FailOverAsync(clients: 1500, watches: 100, usesTls: true),
-        ["many children"] = static run => run.ListFullTreeAsync(heapMiB: 768, nameLength: 64),
-        ["long names"] = static run => run.ListFullTreeAsync(heapMiB: 192, nameLength: 500),
-        ["mistyped limit"] = static run => run.MistypeLimitAsync(),
-        ["TLS writers"] = static run => run.WriteFromAllSessionsAsync(heapMiB: 384, usesTls: true, size: 100_000),
-        ["plain writers"] = static run => run.WriteFromAllSessionsAsync(heapMiB: 192, usesTls: false, size: 3000),
-    };
-
-    public static TheoryData<string> Names => [.. Ordinary.Keys];
+    [Theory]
+    [InlineData(60, 20_000, false)]
+    [InlineData(9000, 0, false)]
+    [InlineData(1500, 100, true)]
+    public Task The_clients_of_a_stopped_follower_move_to_the_others(int clients, int watches, bool usesTls) =>
+        CompareAsync(run => run.FailOverAsync(clients, watches, usesTls));
 
     [Theory]
-    [MemberData(nameof(Names))]
-    public async Task An_ordinary_workload_is_served(string name)
-    {
-        Exception? previous = await Record.ExceptionAsync(() => RunAsync(MemberKind.LatestRelease, Ordinary[name]));
-        TestReport.Line($"{name}, previous release: {previous?.Message.ReplaceLineEndings(" ") ?? "served"}");
+    [InlineData(768, 64)]
+    [InlineData(192, 500)]
+    public Task Children_that_fill_the_tree_can_be_listed(int heapMiB, int nameLength) => CompareAsync(run => run.ListFullTreeAsync(heapMiB, nameLength));
 
-        await RunAsync(MemberKind.Current, Ordinary[name]);
-    }
+    [Fact]
+    public Task A_mistyped_limit_on_a_follower_rejects_no_write() => CompareAsync(static run => run.MistypeLimitAsync());
+
+    [Theory]
+    [InlineData(384, true, 100_000, true)]
+    [InlineData(192, true, 100_000, false)]
+    [InlineData(192, false, 3000, true)]
+    public Task All_admitted_sessions_can_write_within_the_container(int heapMiB, bool usesTls, int size, bool fillsTree) =>
+        CompareAsync(run => run.WriteFromAllSessionsAsync(heapMiB, usesTls, size, fillsTree));
 
     [Theory]
     [InlineData(192, false)]
@@ -43,6 +41,18 @@ public sealed class WorkloadTests(ITestOutputHelper output)
 
         TestReport.Line($"Sessions with a heap of {heapMiB} MiB, TLS {usesTls}: {string.Join(", ", admitted)}");
         Assert.InRange(admitted[MemberKind.Current], admitted[MemberKind.LatestRelease], int.MaxValue);
+    }
+
+    /// <summary>The current server must serve the workload. The previous release's result shows whether a failure is a regression.</summary>
+    private async Task CompareAsync(Func<Workloads, Task> workload)
+    {
+        if (TestScale.Of(0, 1, 1) == 1)
+        {
+            Exception? previous = await Record.ExceptionAsync(() => RunAsync(MemberKind.LatestRelease, workload));
+            TestReport.Line($"{TestContext.Current.Test?.TestDisplayName}, previous release: {previous?.Message.ReplaceLineEndings(" ") ?? "served"}");
+        }
+
+        await RunAsync(MemberKind.Current, workload);
     }
 
     private async Task RunAsync(MemberKind kind, Func<Workloads, Task> workload)

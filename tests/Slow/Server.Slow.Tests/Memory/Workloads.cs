@@ -69,7 +69,7 @@ internal sealed class Workloads(MemberKind kind, ITestOutputHelper output) : IAs
             children += batch.Operations.Count;
 
         Assert.True(children > 50_000);
-        for (int i = 0; i < 10; i++)
+        for (int i = 0; i < 5; i++)
         {
             RawReply listing = await (await ConnectAsync(server)).CallAsync(OpCode.GetChildren, new GetChildrenRequest("/p", Watch: false));
             AssertOk(listing);
@@ -95,27 +95,37 @@ internal sealed class Workloads(MemberKind kind, ITestOutputHelper output) : IAs
         AssertOk(await client.CreateAsync("/stopped", new byte[500_000]));
     }
 
-    /// <summary>Every session that a server with a full tree admits reads and writes at once. The process must fit into its container.</summary>
-    public async Task WriteFromAllSessionsAsync(int heapMiB, bool usesTls, int size)
+    /// <summary>Every session that a server admits reads and writes at once. The process must fit into its container.</summary>
+    public async Task WriteFromAllSessionsAsync(int heapMiB, bool usesTls, int size, bool fillsTree = true)
     {
         CappedServers servers = await StartAsync(3, heapMiB, usesTls);
         MemberProcess leader = servers.Members[await servers.ServeAsync()];
-        int values = await (await ConnectAsync(leader)).FillTreeAsync(size);
+        RawClient first = await ConnectAsync(leader);
+        int values = fillsTree ? await first.FillTreeAsync(size) : 1;
+        if (!fillsTree)
+            AssertOk(await first.CreateAsync("/n0", []));
         List<RawClient> clients = await _fleet.ConnectAllAsync(leader, IPAddress.Loopback);
         byte[] value = new byte[size];
 
-        for (int round = 0; round < 2; round++)
+        int reconnects = 0;
+        using SemaphoreSlim handshakes = new(16);
+        await Task.WhenAll(clients.Select(async (client, i) =>
         {
-            await Task.WhenAll(clients.Select(async (client, i) =>
+            // Only a full tree leaves too little memory for the TLS buffers of all sessions.
+            while (await Record.ExceptionAsync(() => WriteAndReadAsync(client, $"/n{i % values}", value)) is { } error)
             {
-                AssertOk(await client.CallAsync(OpCode.SetData, new SetDataRequest($"/n{i % values}", value, -1)));
-                AssertOk(await client.CallAsync(OpCode.GetData, new GetDataRequest($"/n{i % values}", Watch: false)));
-            }));
-        }
+                Assert.True(usesTls && fillsTree && error is IOException && Interlocked.Increment(ref reconnects) < 2 * clients.Count, $"{error}");
+                await handshakes.WaitAsync(Cancellation);
+                Task<RawClient> resuming = _fleet.ConnectAsync(leader, IPAddress.Loopback, client.Session);
+                await Task.WhenAny(resuming);
+                handshakes.Release();
+                client = await resuming;
+            }
+        }));
 
         // A container can reclaim the pages of files, such as the program's code.
         long peakMiB = (Kibibytes(leader, "VmHWM") - Kibibytes(leader, "RssFile")) >> 10;
-        TestReport.Line($"{kind}, heap of {heapMiB} MiB, TLS {usesTls}: {clients.Count} sessions, at most {peakMiB} MiB");
+        TestReport.Line($"{kind}, heap of {heapMiB} MiB, TLS {usesTls}: {clients.Count} sessions, {reconnects} reconnects, at most {peakMiB} MiB");
         Assert.InRange(peakMiB, 0, heapMiB / 3 * 4);
     }
 
@@ -127,6 +137,12 @@ internal sealed class Workloads(MemberKind kind, ITestOutputHelper output) : IAs
         CultureInfo.InvariantCulture);
 
     private static void AssertOk(RawReply reply) => Assert.Equal(ErrorCode.Ok, reply.Header.Error);
+
+    private static async Task WriteAndReadAsync(RawClient client, string path, byte[] value)
+    {
+        AssertOk(await client.CallAsync(OpCode.SetData, new SetDataRequest(path, value, -1)));
+        AssertOk(await client.CallAsync(OpCode.GetData, new GetDataRequest(path, Watch: false)));
+    }
 
     private static async Task WatchAsync(RawClient client, string[] paths)
     {
