@@ -84,6 +84,7 @@ internal static class StandaloneProgram
         request.Listening?.Invoke(server, configuration.Options);
         using CancellationTokenSource ending = new();
         _ = new MemoryTrimmer(() => server.EndedConnections, environment.Time).RunAsync(ending.Token);
+        _ = ResidentMemory.WatchAsync(environment.Time, ending.Token);
         Task ended = await Task.WhenAny(signal.Task, server.Faulted);
         await ending.CancelAsync();
         if (ended == server.Faulted)

@@ -19,7 +19,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     private const int TlsBytes = PlainBytes + (3 << 10);
 
     /// <summary>What OpenSSL holds outside the heap, before any <see cref="TlsGrowth"/>.</summary>
-    private const int TlsNativeBytes = 54 << 10;
+    private const int TlsNativeBytes = 76 << 10;
 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
@@ -32,7 +32,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
 
     public TlsGrowth Growth { get; } = new();
 
-    public ClientMemory Usage => new(_admitted.Heap + replica.State.Watches!.Bytes, _admitted.Native, _limits.MaxClientBytes, _limits.SpareNativeBytes);
+    public ClientMemory Usage => new(_admitted.Heap + replica.State.Watches!.Bytes, _admitted.Native, _limits.MaxClientBytes, SpareNativeBytes);
 
     /// <summary>What the connections with a session take from the memory for clients.</summary>
     public long AdmittedBytes => ChargeOf(_admitted);
@@ -42,17 +42,15 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     /// <summary>Whether grown TLS connections need more memory than the other clients and the tree leave unused.</summary>
     public bool IsOvergrown => Growth.Bytes > 0 && ExcessGrowth > 0;
 
-    private long ExcessGrowth
-    {
-        get
-        {
-            if (_limits.MaxClientBytes == long.MaxValue)
-                return 0;
+    /// <summary>Some growth is always allowed, so that large requests make progress.</summary>
+    private long ExcessGrowth => _limits.MaxClientBytes == long.MaxValue
+        ? 0
+        : Math.Min(Growth.Bytes - (_limits.MaxClientBytes / 8), -FreeBeside(_admitted + new Footprint(0, Growth.Bytes)) - (2 * Loan));
 
-            long unusedByTrees = 2 * Math.Max(0, replica.Statistics.TreeLimit.OwnBytes - replica.Statistics.TreeBytes);
-            return -FreeBeside(_admitted + new Footprint(0, Growth.Bytes)) - unusedByTrees;
-        }
-    }
+    /// <summary>A third of what the tree and its snapshot leave unused. Connections may borrow one such third, and their growth the others.</summary>
+    private long Loan => Math.Max(0, replica.Statistics.TreeLimit.OwnBytes - replica.Statistics.TreeBytes) / 3 * 2;
+
+    private long SpareNativeBytes => _limits.SpareNativeBytes + Loan;
 
     private long LastReserve => _limits.MaxClientBytes / 128;
 
@@ -130,7 +128,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
     private long FreeBeside(Footprint connections) => _limits.MaxClientBytes - replica.State.Watches!.Bytes - ChargeOf(connections);
 
     /// <summary>Native memory competes with the heap only once it exceeds what the container has beside the heap.</summary>
-    private long ChargeOf(Footprint connections) => connections.Heap + Math.Max(0, connections.Native - _limits.SpareNativeBytes);
+    private long ChargeOf(Footprint connections) => connections.Heap + Math.Max(0, connections.Native - SpareNativeBytes);
 
     private readonly record struct Footprint(long Heap, long Native)
     {

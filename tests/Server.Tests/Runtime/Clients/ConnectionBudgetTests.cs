@@ -16,8 +16,8 @@ public sealed class ConnectionBudgetTests
         {
             for (int i = 0; i < 100; i++)
                 server.Dial();
-            Assert.Equal(27, Enumerable.Range(0, 40).Count(_ => TryOpenSession(server)));
-            Assert.InRange(server.Traffic.Clients.Count, 27, 32);
+            Assert.Equal(28, Enumerable.Range(0, 40).Count(_ => TryOpenSession(server)));
+            Assert.InRange(server.Traffic.Clients.Count, 28, 32);
             server.Traffic.DisconnectSessions();
         }
     }
@@ -26,12 +26,12 @@ public sealed class ConnectionBudgetTests
     public void Hosts_with_many_connections_leave_memory_for_other_hosts()
     {
         using TrafficDriver server = new(new TrafficLimits { MaxClientBytes = 64 * ConnectionBudget.PlainBytes });
-        Assert.Equal(58, Enumerable.Range(0, 100).Count(i => TryOpenSession(server, host: (byte)(1 + (i % 2)))));
-        Assert.Equal(3, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
+        Assert.Equal(59, Enumerable.Range(0, 100).Count(i => TryOpenSession(server, host: (byte)(1 + (i % 2)))));
+        Assert.Equal(2, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
 
         // A host is judged by its open connections only.
         server.Traffic.DisconnectSessions();
-        Assert.Equal(55, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
+        Assert.Equal(57, Enumerable.Range(0, 100).Count(_ => TryOpenSession(server, host: 3)));
         Assert.True(TryOpenSession(server, host: 1));
     }
 

@@ -227,7 +227,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         AuthPacket credentials = new(0, "digest", Encoding.UTF8.GetBytes($"{new string('u', nameLength)}:password"));
         await Assert.ThrowsAnyAsync<IOException>(async () =>
         {
-            for (int i = 0; i < 5000; i++)
+            for (int i = 0; i < 15_000; i++)
             {
                 RawClient leaked = Keep(await servers.ConnectAsync(0));
                 await leaked.CallAsync(OpCode.Auth, credentials);

@@ -22,8 +22,10 @@ public sealed class WorkloadTests(ITestOutputHelper output)
     [Fact]
     public Task A_mistyped_limit_on_a_follower_rejects_no_write() => CompareAsync(static run => run.MistypeLimitAsync());
 
+    [Fact]
+    public Task Tls_sessions_and_a_full_tree_fit_into_the_container() => CompareAsync(static run => run.WriteFromAllSessionsAsync(384, usesTls: true, 100_000));
+
     [Theory]
-    [InlineData(384, true, 100_000, true)]
     [InlineData(192, true, 100_000, false)]
     [InlineData(192, false, 3000, true)]
     public Task All_admitted_sessions_can_write_within_the_container(int heapMiB, bool usesTls, int size, bool fillsTree) =>
@@ -32,7 +34,7 @@ public sealed class WorkloadTests(ITestOutputHelper output)
     [Theory]
     [InlineData(192, false)]
     [InlineData(192, true)]
-    [InlineData(768, true)]
+    [InlineData(384, true)]
     public async Task A_server_admits_as_many_sessions_as_the_previous_release(int heapMiB, bool usesTls)
     {
         Dictionary<MemberKind, int> admitted = [];
