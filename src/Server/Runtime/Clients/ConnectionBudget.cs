@@ -11,15 +11,13 @@ namespace Coordination.Server.Runtime.Clients;
 /// </summary>
 internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies dependencies)
 {
-    /// <summary>The objects of a busy connection and its session, and the small buffer that an incomplete request keeps.</summary>
-    public const int PlainBytes = (4 << 10) + ClientConnection.SmallBuffer;
+    /// <summary>The objects of a busy connection and its session, and the buffers of a small request and its response.</summary>
+    public const int PlainBytes = (4 << 10) + (3 * ClientConnection.SmallBuffer);
 
     public const int MinSessions = 16 << 10;
 
-    private const int TlsBytes = PlainBytes + (3 << 10);
-
     /// <summary>What OpenSSL holds outside the heap, before any <see cref="TlsGrowth"/>.</summary>
-    private const int TlsNativeBytes = 76 << 10;
+    private const int TlsNativeBytes = 75 << 10;
 
     /// <summary>Every member holds every session, so their number follows the tree's limit, which the smallest voter sets.</summary>
     private const int TreeBytesPerSession = 1 << 10;
@@ -123,7 +121,7 @@ internal sealed class ConnectionBudget(Replica replica, ReplicaLoopDependencies 
 
     private static IPAddress HostOf(ConnectedClient client) => client.Connection.RemoteAddress.Address;
 
-    private static Footprint FootprintOf(ConnectedClient client) => client.Connection.IsSecure ? new(TlsBytes, TlsNativeBytes) : new(PlainBytes, 0);
+    private static Footprint FootprintOf(ConnectedClient client) => new(PlainBytes, client.Connection.IsSecure ? TlsNativeBytes : 0);
 
     private long FreeBeside(Footprint connections) => _limits.MaxClientBytes - replica.State.Watches!.Bytes - ChargeOf(connections);
 
