@@ -19,8 +19,8 @@ public static class CoordinationServiceDiscoveryExtensions
     /// <c>https+http://stock</c> to the registered instances and follow their changes.
     /// </summary>
     /// <remarks>
-    /// A name without a registered instance is resolved from the <c>Services</c> configuration section, and then by DNS. HTTP, gRPC and
-    /// YARP clients do not fail over to another instance, so this method also changes the default of
+    /// A name without a registered instance is resolved from the <c>Services</c> configuration section, and then by DNS. A call that
+    /// cannot connect to an instance goes to another one, except with YARP's destination resolver. This method also changes the default of
     /// <see cref="ServiceRegistrationOptions.DrainDelay"/> to 3 seconds. For that reason, also call it in services that only receive calls.
     /// It includes <c>AddServiceDirectory()</c>, whose options set the base path.
     /// </remarks>
@@ -45,6 +45,7 @@ public static class CoordinationServiceDiscoveryExtensions
             "InitialLookupTimeout must be zero or positive and less than one day. In configuration, write \"00:00:05\" for 5 s.");
         builder.AddServiceDirectory();
         services.AddPassThroughServiceEndpointProvider();
+        FailoverSetup.AddTo(services);
 
         // The configuration provider needs an IConfiguration. Every host registers one, but a plain container may not.
         if (services.Any(static service => service.ServiceType == typeof(IConfiguration)))
@@ -56,6 +57,7 @@ public static class CoordinationServiceDiscoveryExtensions
         // not matter.
         services.Insert(0, ServiceDescriptor.Singleton<IServiceEndpointProviderFactory>(provider => new EndpointProviderFactory(
             provider.GetRequiredKeyedService<ServiceCatalog>(name),
+            provider.GetRequiredService<InstanceTable>(),
             provider.GetRequiredService<IOptionsMonitor<CoordinationDiscoveryOptions>>().Get(name),
             provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value)));
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ServiceRegistrationOptions>>(

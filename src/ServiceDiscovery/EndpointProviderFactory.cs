@@ -5,7 +5,8 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace Coordination.ServiceDiscovery;
 
 /// <summary>Creates an endpoint provider for each address. Only addresses that could be service names wait for the ensemble.</summary>
-internal sealed class EndpointProviderFactory(ServiceCatalog catalog, CoordinationDiscoveryOptions options, ServiceDiscoveryOptions framework)
+internal sealed class EndpointProviderFactory(
+    ServiceCatalog catalog, InstanceTable table, CoordinationDiscoveryOptions options, ServiceDiscoveryOptions framework)
     : IServiceEndpointProviderFactory
 {
     private static readonly string[] HttpSchemes = [Uri.UriSchemeHttps, Uri.UriSchemeHttp];
@@ -13,7 +14,7 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, Coordinati
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
         IReadOnlyList<string> schemes = query.IncludedSchemes.Count > 0 ? query.IncludedSchemes : HttpSchemes;
-        provider = new Provider(catalog, query, NamesService(query) ? framework.ApplyAllowedSchemes(schemes) : [], options);
+        provider = new Provider(catalog, table, query, NamesService(query) ? framework.ApplyAllowedSchemes(schemes) : [], options);
         return true;
     }
 
@@ -35,7 +36,7 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, Coordinati
     /// in one pass and would stop updating the other services.
     /// </summary>
     private sealed class Provider(
-        ServiceCatalog catalog, ServiceEndpointQuery query, IReadOnlyList<string> schemes, CoordinationDiscoveryOptions options)
+        ServiceCatalog catalog, InstanceTable table, ServiceEndpointQuery query, IReadOnlyList<string> schemes, CoordinationDiscoveryOptions options)
         : IServiceEndpointProvider, IHostNameFeature
     {
         public string HostName => query.ServiceName;
@@ -69,6 +70,8 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, Coordinati
                 endpoint.Features.Set(instance);
                 endpoints.Endpoints.Add(endpoint);
             }
+
+            table.Update($"{query}", catalog, added);
         }
 
         // The catalog owns the change tokens, so there is nothing to dispose. The tokens must outlive the provider, which is disposed after

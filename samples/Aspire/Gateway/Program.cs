@@ -1,9 +1,8 @@
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddTelemetry();
 builder.AddCoordinationClient("zk").AddServiceDiscovery(options => options.AllowMixedSchemes = false);
-builder.Services.AddReverseProxy()
-    .LoadFromConfig(builder.Configuration.GetSection("ReverseProxy"))
-    .AddServiceDiscoveryDestinationResolver();
+builder.Services.AddReverseProxy().LoadFromConfig(builder.Configuration.GetSection("ReverseProxy"));
+builder.Services.AddServiceDiscoveryForwarderFactory();
 
 WebApplication app = builder.Build();
 app.MapReverseProxy();

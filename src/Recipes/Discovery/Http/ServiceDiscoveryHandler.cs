@@ -27,6 +27,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             return await base.SendAsync(request, cancellationToken);
 
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);
+        using ResendGuard guard = new(request);
         HttpMethod method = request.Method;
         bool setsHost = router.UsesServiceNameAsHost && request.Headers.Host is null;
         for (int attempt = 1; ; attempt++)

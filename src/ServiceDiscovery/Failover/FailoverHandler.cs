@@ -1,0 +1,76 @@
+using Coordination.Recipes;
+
+namespace Coordination.ServiceDiscovery;
+
+/// <summary>Sends a request to another instance if no connection can be made to the one that the framework's resolver picked.</summary>
+/// <remarks>
+/// It must be the innermost handler. Only there does a connection error prove that the request was not sent, because a retry handler
+/// reports just its last attempt. It also keeps the error from delaying the call in that handler or opening its circuit breaker.
+/// </remarks>
+internal sealed class FailoverHandler(InstanceTable table) : DelegatingHandler
+{
+    private static readonly HttpRequestOptionsKey<string?> Address = new("coordination.service.address");
+
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        request.Options.TryGetValue(Address, out string? address) && address is not null && table.Find(address, request.RequestUri!) is { } picked
+            ? SendToAnyAsync(request, address, picked, cancellationToken)
+            : base.SendAsync(request, cancellationToken);
+
+    private async Task<HttpResponseMessage> SendToAnyAsync(
+        HttpRequestMessage request, string address, InstanceEndpoint picked, CancellationToken cancellationToken)
+    {
+        using ResendGuard guard = new(request);
+        Uri resolved = request.RequestUri!;
+        HashSet<InstanceEndpoint> tried = [];
+        InstanceEndpoint? instance = picked.IsDown ? PickFrom(Untried()) ?? picked : picked;
+        while (true)
+        {
+            tried.Add(instance);
+            Uri target = request.RequestUri = instance == picked ? resolved : picked.Move(resolved, instance);
+            request.Options.Set(ConnectLimit.AppliesTo, Untried().Any(static other => !other.IsDown) ? instance : null);
+            try
+            {
+                HttpResponseMessage response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                instance.ReportSuccess();
+                return response;
+            }
+            catch (Exception e) when (IsConnectFailure(e) && !cancellationToken.IsCancellationRequested)
+            {
+                // A redirect replaces the URL, and means that the instance has already answered.
+                if (!ReferenceEquals(request.RequestUri, target))
+                    throw;
+
+                instance.ReportFailure(e);
+                instance = PickFrom(Untried());
+                if (instance is null)
+                    throw;
+            }
+        }
+
+        IEnumerable<InstanceEndpoint> Untried() => table.InstancesOf(address).Where(other => !tried.Contains(other));
+    }
+
+    // An instance that is down is the last resort, because it may have restarted.
+    private static InstanceEndpoint? PickFrom(IEnumerable<InstanceEndpoint> instances) =>
+        instances.Shuffle().MinBy(static instance => instance.IsDown);
+
+    private bool IsConnectFailure(Exception exception) => exception switch
+    {
+        HttpRequestException e => e.HttpRequestError
+            is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
+
+        // SocketsHttpHandler reports its ConnectTimeout this way. From another handler, it could be the timeout of a request that was sent.
+        OperationCanceledException { InnerException: TimeoutException } => InnerHandler is SocketsHttpHandler,
+        _ => false,
+    };
+
+    /// <summary>Records a request's address before the resolver replaces it. A call to an instance's own URL must not fail over.</summary>
+    internal sealed class AddressRecorder : DelegatingHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Options.Set(Address, request.RequestUri?.GetLeftPart(UriPartial.Authority));
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.ServiceDiscovery;
+
+/// <summary>The URL of one instance, and whether a connection to it has failed recently.</summary>
+internal sealed partial class InstanceEndpoint(string address, Uri url, TimeProvider time, ILogger logger)
+{
+    private const long Never = long.MinValue;
+
+    private static readonly TimeSpan DownTime = TimeSpan.FromSeconds(10);
+
+    private readonly string _basePath = url.AbsolutePath.TrimEnd('/');
+    private long _failedAt = Never;
+
+    public Uri Url => url;
+
+    public bool IsDown => Volatile.Read(ref _failedAt) is not Never and long failedAt && time.GetElapsedTime(failedAt) < DownTime;
+
+    public bool Serves(Uri request) =>
+        request.Port == url.Port && request.Host == url.Host && request.Scheme == url.Scheme
+        && request.AbsolutePath.StartsWith(_basePath + "/", StringComparison.Ordinal);
+
+    /// <summary>Rewrites a URL that this instance serves to the same resource on another instance.</summary>
+    public Uri Move(Uri request, InstanceEndpoint other) =>
+        new(other.Url.GetLeftPart(UriPartial.Authority) + other._basePath + request.PathAndQuery[_basePath.Length..]);
+
+    public void ReportSuccess() => Volatile.Write(ref _failedAt, Never);
+
+    public void ReportFailure(Exception exception)
+    {
+        if (Interlocked.Exchange(ref _failedAt, time.GetTimestamp()) == Never)
+            InstanceUnreachable(logger, url.Authority, address, exception.GetBaseException().Message);
+    }
+
+    [LoggerMessage(3, LogLevel.Warning, "Cannot connect to instance {Instance} of {Address}. Calls go to its other instances, if any. {Reason}")]
+    private static partial void InstanceUnreachable(ILogger logger, string instance, string address, string reason);
+}

@@ -1,0 +1,40 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.ServiceDiscovery;
+
+/// <summary>The instances that each address, such as <c>http://stock</c>, last resolved to. It outlives providers and HTTP handlers.</summary>
+internal sealed class InstanceTable(TimeProvider time, ILoggerFactory loggers)
+{
+    private readonly ILogger _logger = loggers.CreateLogger("Coordination.ServiceDiscovery");
+    private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+
+    public InstanceEndpoint[] InstancesOf(string address) => _entries.TryGetValue(address, out Entry? entry) ? entry.Current : [];
+
+    /// <summary>Returns the instance that a request was resolved to, even if the latest change has removed it.</summary>
+    public InstanceEndpoint? Find(string address, Uri request) => _entries.TryGetValue(address, out Entry? entry)
+        ? entry.Current.Concat(entry.Previous).FirstOrDefault(instance => instance.Serves(request))
+        : null;
+
+    public void Update(string address, ServiceCatalog source, HashSet<Uri> urls)
+    {
+        lock (_gate)
+        {
+            InstanceEndpoint[] previous = InstancesOf(address);
+            var known = previous.ToDictionary(static instance => instance.Url);
+            if (urls.Count == 0)
+            {
+                // With keyed clients, the service may be registered in another client's ensemble.
+                if (_entries.TryGetValue(address, out Entry? entry) && entry.Source == source)
+                    _entries.TryRemove(address, out _);
+            }
+            else if (!urls.SetEquals(known.Keys))
+            {
+                _entries[address] = new(source, [.. urls.Select(url => known.GetValueOrDefault(url) ?? new(address, url, time, _logger))], previous);
+            }
+        }
+    }
+
+    private sealed record Entry(ServiceCatalog Source, InstanceEndpoint[] Current, InstanceEndpoint[] Previous);
+}
