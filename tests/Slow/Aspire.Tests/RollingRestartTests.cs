@@ -13,7 +13,7 @@ namespace Coordination.Aspire.Tests;
 
 /// <summary>
 /// Runs <c>samples/Aspire</c> and restarts every replica of both services under load. Neither the test's client, the gateway nor the gRPC
-/// client retries a call.
+/// client retries a call that was sent.
 /// </summary>
 public sealed class RollingRestartTests(ITestOutputHelper output)
 {
