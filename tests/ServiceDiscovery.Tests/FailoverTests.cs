@@ -92,6 +92,35 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_gRPC_client_with_the_default_handler_skips_a_dead_instance()
+    {
+        Backend a = await _fixture.StartBackendAsync("a");
+        Dictionary<string, Uri> dead = new() { ["grpc"] = new($"http://127.0.0.1:{LoopbackPort.Free()}") };
+        await _fixture.RegisterAsync(a.Application, a.Instance with { Id = "dead", Endpoints = dead });
+        WebApplication caller = await _fixture.StartAsync(builder =>
+            AddGrpcClient(_fixture.AddClient(builder.Services.AddSingleton<TimeProvider>(_time)).AddServiceDiscovery().Services));
+
+        await AnsweredByAsync(() => CallBackendAsync(caller), "a");
+    }
+
+    [Fact]
+    public async Task A_slow_instance_is_tried_again_without_a_limit_if_the_others_are_dead()
+    {
+        await RegisterAsync(await StartEchoAsync(), await StartEchoAsync());
+        _network = (port, token) => port == _connects.First()
+            ? Task.Delay(TimeSpan.FromSeconds(7), _time, token)
+            : throw new SocketException((int)SocketError.ConnectionRefused);
+        WebApplication caller = await StartCallerAsync();
+
+        Task<string> call = GetAsync(caller, "http://stock/");
+        await _time.WaitForTimerAsync(TimeSpan.FromSeconds(7));
+        await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(2));
+        await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(7));
+
+        Assert.Equal($"{_connects.First()}", await call);
+    }
+
+    [Fact]
     public async Task Queued_gRPC_calls_leave_a_silent_machine_after_one_connect_timeout()
     {
         Backend a = await _fixture.StartBackendAsync("a");

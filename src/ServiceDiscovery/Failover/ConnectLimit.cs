@@ -53,7 +53,7 @@ internal sealed class ConnectLimit(Func<SocketsHttpConnectionContext, Cancellati
 
         // Queued HTTP/2 requests try to connect one after another, so their waits would add up.
         if (instance.IsDown)
-            throw new SocketException((int)SocketError.HostDown);
+            throw new SocketException((int)SocketError.TimedOut);
 
         using CancellationTokenSource deadline = new(Limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Coordination.Recipes;
 
 namespace Coordination.ServiceDiscovery;
@@ -11,10 +12,19 @@ internal sealed class FailoverHandler(InstanceTable table) : DelegatingHandler
 {
     private static readonly HttpRequestOptionsKey<string?> Address = new("coordination.service.address");
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-        request.Options.TryGetValue(Address, out string? address) && address is not null && table.Find(address, request.RequestUri!) is { } picked
-            ? SendToAnyAsync(request, address, picked, cancellationToken)
-            : base.SendAsync(request, cancellationToken);
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        request.Options.TryGetValue(Address, out string? address);
+        if (address is null || table.Find(address, request.RequestUri!) is not { } picked)
+            return base.SendAsync(request, cancellationToken);
+
+        if (table.InstancesOf(address).Any(other => other != picked))
+            return SendToAnyAsync(request, address, picked, cancellationToken);
+
+        // A request that is being retried may still have the limit of its earlier attempt.
+        request.Options.Set(ConnectLimit.AppliesTo, null);
+        return base.SendAsync(request, cancellationToken);
+    }
 
     private async Task<HttpResponseMessage> SendToAnyAsync(
         HttpRequestMessage request, string address, InstanceEndpoint picked, CancellationToken cancellationToken)
@@ -22,12 +32,14 @@ internal sealed class FailoverHandler(InstanceTable table) : DelegatingHandler
         using ResendGuard guard = new(request);
         Uri resolved = request.RequestUri!;
         HashSet<InstanceEndpoint> tried = [];
+        Queue<InstanceEndpoint> abandoned = [];
         InstanceEndpoint? instance = picked.IsDown ? PickFrom(Untried()) ?? picked : picked;
         while (true)
         {
             tried.Add(instance);
             Uri target = request.RequestUri = instance == picked ? resolved : picked.Move(resolved, instance);
-            request.Options.Set(ConnectLimit.AppliesTo, Untried().Any(static other => !other.IsDown) ? instance : null);
+            bool isLimited = Untried().Any(static other => !other.IsDown);
+            request.Options.Set(ConnectLimit.AppliesTo, isLimited ? instance : null);
             try
             {
                 HttpResponseMessage response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
@@ -41,8 +53,12 @@ internal sealed class FailoverHandler(InstanceTable table) : DelegatingHandler
                     throw;
 
                 instance.ReportFailure(e);
+                if (isLimited && e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
+                    abandoned.Enqueue(instance);
+
+                // An abandoned instance may only be slow, so it gets a last attempt without the limit.
                 instance = PickFrom(Untried());
-                if (instance is null)
+                if (instance is null && !abandoned.TryDequeue(out instance))
                     throw;
             }
         }

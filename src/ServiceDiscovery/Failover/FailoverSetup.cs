@@ -26,6 +26,9 @@ internal static class FailoverSetup
         }
     }
 
+    // A chain may contain a retry handler, whose connection error does not prove that the request was not sent.
+    private static bool MayRetry(HttpMessageHandler primary) => primary is DelegatingHandler;
+
     /// <summary>Covers the clients of <see cref="IHttpClientFactory"/>, which include gRPC clients.</summary>
     private sealed class ClientFilter(InstanceTable table, TimeProvider time) : IHttpMessageHandlerBuilderFilter
     {
@@ -33,7 +36,7 @@ internal static class FailoverSetup
         {
             next(builder);
             IList<DelegatingHandler> chain = builder.AdditionalHandlers;
-            if (chain.FirstOrDefault(IsResolver) is not { } resolver)
+            if (chain.FirstOrDefault(IsResolver) is not { } resolver || MayRetry(builder.PrimaryHandler))
                 return;
 
             chain.Insert(chain.IndexOf(resolver), new FailoverHandler.AddressRecorder());
@@ -53,8 +56,7 @@ internal static class FailoverSetup
     {
         public HttpMessageHandler CreateHandler(HttpMessageHandler handler)
         {
-            // A chain may contain a retry handler, whose connection error does not prove that the request was not sent.
-            if (handler is DelegatingHandler)
+            if (MayRetry(handler))
                 return framework.CreateHandler(handler);
 
             ConnectLimit.AddTo(handler, time);

@@ -32,6 +32,6 @@ internal sealed partial class InstanceEndpoint(string address, Uri url, TimeProv
             InstanceUnreachable(logger, url.Authority, address, exception.GetBaseException().Message);
     }
 
-    [LoggerMessage(3, LogLevel.Warning, "Cannot connect to instance {Instance} of {Address}. Calls go to its other instances, if any. {Reason}")]
+    [LoggerMessage(3, LogLevel.Warning, "Cannot connect to instance {Instance} of {Address}. Calls go to its other instances. {Reason}")]
     private static partial void InstanceUnreachable(ILogger logger, string instance, string address, string reason);
 }
