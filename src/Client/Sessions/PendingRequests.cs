@@ -15,6 +15,8 @@ internal sealed class PendingRequests
 
     public int Count => _inFlight.Count;
 
+    public bool HasPings => _pings.Count > 0;
+
     public IEnumerable<PendingRequest> InFlight => _inFlight;
 
     public bool IsSingleRead => _inFlight.Count == 1 && !_inFlight.Peek().NeedsQuorum;

@@ -84,6 +84,12 @@ internal sealed class ServerConnection : IDisposable
     /// <summary>Whether new requests wait for another connection, which is opened when those in flight have finished.</summary>
     public bool IsRetiring { get; set; }
 
+    /// <summary>The heartbeat timeout that the server has announced, or zero if it sends no <see cref="MemberHeartbeats"/>.</summary>
+    public TimeSpan HeartbeatTimeout { get; set; }
+
+    /// <summary>A counter that changes when bytes arrive or a stage begins.</summary>
+    public long Progress { get; private set; }
+
     public bool IsClosed { get; private set; }
 
     public ConnectionStage Stage { get; private set; }
@@ -130,20 +136,35 @@ internal sealed class ServerConnection : IDisposable
     }
 
     /// <summary>Returns true if TCP is connected, false if the attempt failed, or null if it is still in progress.</summary>
-    public bool? EndConnect()
+    public bool? EndConnect(out SocketError error)
     {
+        error = SocketError.Success;
         if (!Socket.Poll(0, SelectMode.SelectWrite) && !Socket.Poll(0, SelectMode.SelectError))
             return null;
 
-        int error = (int)Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
-        if (error == 0)
+        error = (SocketError)(int)Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
+        if (error == SocketError.Success)
             return true;
 
-        Failure = new SocketException(error).Message;
+        Failure = new SocketException((int)error).Message;
         return false;
     }
 
-    public void Enter(ConnectionStage stage, TimeSpan deadline) => (Stage, StageDeadline) = (stage, deadline);
+    public void Enter(ConnectionStage stage, TimeSpan deadline) => (Stage, StageDeadline, Progress) = (stage, deadline, Progress + 1);
+
+    /// <summary>Ends the stage's time limit early. Closing then discards unsent bytes, so that they cannot reach the server later.</summary>
+    public void TimeOut(TimeSpan now)
+    {
+        StageDeadline = now;
+        try
+        {
+            Socket.LingerState = new(enable: true, seconds: 0);
+        }
+        catch (SocketException)
+        {
+            // The connection has failed already.
+        }
+    }
 
     public void Write<THead, TBody>(in THead head, in TBody body)
         where THead : IJuteRecord<THead>
@@ -218,6 +239,7 @@ internal sealed class ServerConnection : IDisposable
 
         // A partly filled buffer means that the socket has no more input.
         _inputEnd += count;
+        Progress++;
         bool isDrained = Tls?.IsDrained ?? count < free.Length;
         return isDrained ? ReceiveResult.ReceivedAll : ReceiveResult.Received;
     }

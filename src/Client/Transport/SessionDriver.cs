@@ -81,6 +81,8 @@ internal sealed class SessionDriver(
         StepSwitch(now);
         if (_connection is { Stage: ConnectionStage.Established } established)
             SendDue(established, now);
+        if (connector.Silence.Step(_isClosing ? null : Connection, requests.AwaitsResponse, now))
+            Disconnect("the server is silent, and another server responds");
         if (_connection is { } writable && !writable.Flush())
             ClosedByServer(writable);
 
@@ -106,7 +108,7 @@ internal sealed class SessionDriver(
             return false;
 
         SendDue(connection, now);
-        return connection.Flush() && !connection.WantsWrite && !requests.HasQueued
+        return connection.Flush() && !connection.WantsWrite && !requests.HasQueued && !(connector.Silence.CheckAt < nextIterationAt)
             && Durations.Min(session.NextWhileConnected(), session.Deadline.LostAt) >= nextIterationAt;
     }
 
@@ -225,6 +227,8 @@ internal sealed class SessionDriver(
             return;
         }
 
+        if (!_isClosing)
+            connector.Silence.BeforeSend(connection, requests, now);
         requests.WriteDue(connection, now);
         if (_isClosing && !requests.HasQueued && !_isCloseSent)
         {

@@ -325,6 +325,8 @@ internal sealed class SessionLoop
     /// </summary>
     public void ChangeHolds(SessionDemand demand, int change)
     {
+        if (demand == SessionDemand.Reserved)
+            _connector.Silence.ChangeWaiters(change, _clock);
         if (demand >= SessionDemand.Confirmed)
             Interlocked.Add(ref _confirmedHolds, change);
         if (demand >= SessionDemand.Held)

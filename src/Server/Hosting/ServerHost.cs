@@ -70,7 +70,7 @@ internal sealed class ServerHost : IAsyncDisposable
                 Sessions = new SessionLog(environment.Loggers.CreateLogger("Coordination.Server")),
                 Metrics = _metrics,
                 Commands = new FourLetterCommands(options.FourLetterWords, context),
-                Limits = ComponentOptions.Traffic(options).Within(options.MemoryBudget),
+                Limits = ComponentOptions.Traffic(options).Within(options.MemoryBudget) with { HeartbeatTimeout = _member?.Settings.HeartbeatTimeout ?? 0 },
                 NextRandom = environment.NextRandom,
                 Runner = RunnerOf(poll, clock, isMember: _member is not null),
                 Sync = options.Sync,

@@ -73,6 +73,9 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <returns>True if bytes arrived or the stream ended. Otherwise <see cref="IConnectionEvents.Readable"/> is raised later.</returns>
     public abstract bool Read();
 
+    /// <summary>Returns <see cref="HasEnded"/>, after one more read if the transport can read without waiting.</summary>
+    public virtual bool PollEnd() => HasEnded;
+
     /// <summary>Completes the read that <see cref="IConnectionEvents.Readable"/> reported. Does nothing if no read is ready.</summary>
     public abstract void EndRead();
 

@@ -19,6 +19,8 @@ internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
             caller.Watcher.WantsSiblings = true;
         if (Ascii.Equals(path, RejectedWatches.OptInPath))
             caller.Watcher.RecoversWatches = true;
+        if (Ascii.Equals(path, MemberHeartbeats.OptInPath))
+            caller.Watcher.WantsHeartbeats = true;
 
         ErrorCode error = GetDataOperation.Find(path, state, caller, out Znode znode);
         if (error == ErrorCode.NoAuth && !watch && IsOpenIdentity(znode, state))

@@ -23,6 +23,12 @@ internal abstract class Watcher
     /// <summary>Whether the connection has opted in to <see cref="RejectedWatches"/>. Every SDK that asks for siblings also recovers.</summary>
     internal bool RecoversWatches { get => field || WantsSiblings; set; }
 
+    /// <summary>Whether the connection has opted in to <see cref="MemberHeartbeats"/>.</summary>
+    internal bool WantsHeartbeats { get; set; }
+
+    /// <summary>Whether the connection has been sent its first heartbeat.</summary>
+    internal bool KnowsHeartbeatTimeout { get; set; }
+
     /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
     internal int Number { get; set; }
 

@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Tests mutual exclusion, as <see cref="SectionHistory"/> defines it, while processes are killed.</summary>
+/// <summary>Tests mutual exclusion, as <see cref="SectionHistory"/> defines it, while processes are killed or paused.</summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
 public sealed class MutualExclusionTests : IAsyncLifetime
@@ -69,6 +69,36 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         Assert.Empty(violations);
         Assert.Empty(fleet.Obituaries());
         Assert.True(sections.Count >= minSections, $"Only {sections.Count} sections.");
+    }
+
+    [Fact]
+    public async Task Critical_sections_never_overlap_and_no_lock_is_lost_while_members_fall_silent_and_wake()
+    {
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new() { Steady = false, TickTime = 1000 }, Cancellation);
+        await using var fleet = new WorkerFleet(
+            new() { Server = ensemble.ConnectionString, SessionTimeout = TimeSpan.FromSeconds(20), Linger = 2 * ShortStay }, _recorder);
+        await AllEnterAsync();
+
+        for (int fault = 0; fault < TestScale.Of(quick: 2, middle: 4, full: 40); fault++)
+        {
+            MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+            MemberProcess silent = fault % 2 == 0 ? leader : ensemble.Members[_random.Next(ensemble.Members.Count)];
+            silent.Pause();
+            await AllEnterAsync();
+            silent.Resume();
+            await AllEnterAsync();
+        }
+
+        IReadOnlyList<GuardedSection> sections = SectionHistory.Sections(_recorder.Events, BootClock.Now);
+        Assert.Empty(SectionHistory.Violations(sections));
+        Assert.DoesNotContain(sections, static section => section.Lost);
+        Assert.Empty(fleet.Obituaries());
+
+        Task AllEnterAsync()
+        {
+            TimeSpan now = BootClock.Now;
+            return Eventually.HoldsAsync(() => AllEnteredAfter(now, fleet), () => $"{fleet.Describe(_recorder)}\n{ensemble}");
+        }
     }
 
     /// <summary>

@@ -9,10 +9,6 @@ namespace Coordination.Testing;
 /// </summary>
 public sealed class ProductionEnsemble : IAsyncDisposable
 {
-    // Generous timeouts, so that a busy machine causes neither an election nor a finding about slow fsyncs.
-    private static readonly string[] Steady =
-        ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024", "-Dfsync.warningthresholdms=60000"];
-
     private readonly List<RunningProcess> _processes = [];
     private readonly Dictionary<int, RunningProcess> _members = [];
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
@@ -35,6 +31,13 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     public string ConnectionString => string.Join(',', _clientPorts.Select(static port => $"127.0.0.1:{port}"));
 
     public IReadOnlyDictionary<int, RunningProcess> Members => _members;
+
+    /// <summary>The members' heartbeat timeout in milliseconds. Heartbeats are off by default.</summary>
+    public int HeartbeatTimeout { get; init; }
+
+    // Generous timeouts, so that a busy machine causes neither an election nor a finding about slow fsyncs.
+    private string[] Steady =>
+        [$"-Dcoordination.heartbeatTimeout={HeartbeatTimeout}", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024", "-Dfsync.warningthresholdms=60000"];
 
     /// <summary>Follows the page until both applications are healthy and have found each other.</summary>
     public async Task<(ProductionApplication Orders, ProductionApplication Billing)> StartAsync()
@@ -142,7 +145,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
         }
     }
 
-    private async Task WaitForMembersAsync()
+    public async Task WaitForMembersAsync()
     {
         // The other members' checks of a restarted member succeed a moment after it serves.
         static bool IsHealthy(EnsembleServer server) => server.Role is ServerRole.Leader or ServerRole.Follower

@@ -43,6 +43,7 @@ internal sealed class Connector
         _timers = new(time.PauseClock, wake.Wake);
         _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock);
         ReadWriteSearch = new(_hosts, Tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
+        Silence = new(this, session, _hosts);
     }
 
     /// <summary>The servers to try. Set this before the I/O thread starts.</summary>
@@ -51,6 +52,8 @@ internal sealed class Connector
     public ConnectFailures Failures { get; } = new();
 
     public ReadWriteSearch ReadWriteSearch { get; }
+
+    public SilenceMonitor Silence { get; }
 
     public TlsSettings? Tls { get; }
 
@@ -86,7 +89,7 @@ internal sealed class Connector
 
         if (_lookup is { } lookup && now >= lookup.Deadline)
             EndLookup(lookup, "the DNS lookup timed out");
-        if (Attempt is { Stage: ConnectionStage.Connecting } connecting && connecting.EndConnect() is { } isConnected)
+        if (Attempt is { Stage: ConnectionStage.Connecting } connecting && connecting.EndConnect(out _) is { } isConnected)
         {
             if (!isConnected)
                 Abandon(connecting, connecting.Failure, now);
@@ -109,7 +112,7 @@ internal sealed class Connector
         if (_hasPassFailed)
             return now;
 
-        TimeSpan next = Durations.Min(limit, Attempt?.StageDeadline ?? _lookup?.Deadline);
+        TimeSpan next = Durations.Min(Durations.Min(limit, Silence.NextDue(now)), Attempt?.StageDeadline ?? _lookup?.Deadline);
         if (_timers.NextDue is { } timer)
             next = Durations.Min(next, _time.FromPauseClock(timer));
         return _retry.IsPassRequested ? Durations.Min(next, _session.MayCloseOldAt) : next;
@@ -153,11 +156,11 @@ internal sealed class Connector
             Reconnect();
     }
 
-    /// <summary>Makes the next pass over the servers try this address first.</summary>
+    /// <summary>Makes this the next address to try.</summary>
     public void Prefer(IPEndPoint endPoint, string host)
     {
-        _candidates.Clear();
-        _candidates.Add((endPoint, host, null));
+        _candidates.RemoveAll(candidate => candidate.EndPoint.Equals(endPoint));
+        _candidates.Insert(0, (endPoint, host, null));
     }
 
     /// <summary>Counts the current pass as failed, whatever its state. The retry pipeline decides when the next one starts.</summary>
@@ -181,6 +184,7 @@ internal sealed class Connector
         _retry.Stop();
         Renewal?.Stop();
         ReadWriteSearch.Stop();
+        Silence.Reset();
     }
 
     private void EndFailedPass()

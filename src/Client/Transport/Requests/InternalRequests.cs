@@ -37,6 +37,9 @@ internal static class InternalRequests
 
     public static PendingRequest AskForSiblings() => new InternalRequest<ExistsRequest>(OpCode.Exists, new(SiblingEvents.OptInPath, Watch: false));
 
+    public static PendingRequest AskForHeartbeats() =>
+        new InternalRequest<ExistsRequest>(OpCode.Exists, new(MemberHeartbeats.OptInPath, Watch: false));
+
     public static PendingRequest AcceptRejectedWatches() =>
         new InternalRequest<ExistsRequest>(OpCode.Exists, new(RejectedWatches.OptInPath, Watch: false));
 

@@ -39,6 +39,8 @@ internal sealed class RequestPipeline(
     /// <inheritdoc cref="PendingRequests.IsSingleRead"/>
     public bool IsSingleRead => _pending.IsSingleRead;
 
+    public bool AwaitsResponse => _pending.Count > 0 || _pending.HasPings;
+
     public bool HasQueued => _queued.Count > 0;
 
     /// <summary>The time at which the oldest queued request fails if there is still no connection.</summary>
@@ -126,7 +128,7 @@ internal sealed class RequestPipeline(
         session.Sent(request.NeedsQuorum, now);
     }
 
-    /// <summary>Handles a watch event, or the response to a ping or a request.</summary>
+    /// <summary>Handles a watch event, a member's heartbeat, or the response to a ping or a request.</summary>
     /// <exception cref="JuteFormatException">The body is malformed.</exception>
     public ReplyOutcome HandleReply(ServerConnection connection, in ReplyHeader header, ref JuteReader reader, TimeSpan now)
     {
@@ -134,6 +136,9 @@ internal sealed class RequestPipeline(
         {
             case WellKnownXid.Notification:
                 HandleEvent(header.Zxid, ref reader);
+                return ReplyOutcome.Handled;
+            case MemberHeartbeats.Xid:
+                connection.HeartbeatTimeout = TimeSpan.FromMilliseconds(reader.ReadInt32());
                 return ReplyOutcome.Handled;
             case WellKnownXid.Ping:
                 if (!_pending.TryTakePing(out TimeSpan sentAt))

@@ -88,6 +88,14 @@ internal class PolledConnection(
     }
 
     /// <inheritdoc/>
+    public override bool PollEnd()
+    {
+        ExpectBytes();
+        Read();
+        return HasEnded;
+    }
+
+    /// <inheritdoc/>
     public override void EndRead()
     {
         if (_waitsForBytes)

@@ -37,7 +37,7 @@ internal sealed class ClientTraffic
     private readonly ReplyBudget _replies;
     private readonly ReceiveBudget _receiving;
     private readonly LargeReadQueue _largeReads;
-    private readonly Action<ConnectedClient> _serveLargeRead;
+    private readonly ClientHeartbeats _heartbeats;
     private readonly SlowReaderGuard _slowReaders;
     private readonly ConnectionDeadlines _deadlines;
     private readonly FourLetterResponder _responder;
@@ -60,7 +60,7 @@ internal sealed class ClientTraffic
         replica.ResponseBudget = _replies = new ReplyBudget(replica.Statistics, _limits, dependencies.Clock);
         _receiving = new ReceiveBudget(_limits.MaxReceivingBytes);
         _largeReads = new LargeReadQueue(replica, _limits, dependencies.Clock);
-        _serveLargeRead = ServeLargeRead;
+        _heartbeats = new ClientHeartbeats(replica, _timer, _limits.HeartbeatTimeout);
         _slowReaders = new SlowReaderGuard(replica, _limits, _timer, dependencies.Log, _metrics);
         _deadlines = new ConnectionDeadlines(_limits, _timer, dependencies.Log, _metrics);
         _responder = new FourLetterResponder(dependencies.Commands, post, () => runInBackground(
@@ -133,8 +133,11 @@ internal sealed class ClientTraffic
     public void Readable(ClientConnection connection)
     {
         connection.EndRead();
-        if (connection.Owner is ConnectedClient { IsClosed: false } client)
-            Receive(client);
+        if (connection.Owner is not ConnectedClient { IsClosed: false } client)
+            return;
+
+        Receive(client);
+        _heartbeats.Observe(client);
     }
 
     /// <summary>
@@ -147,7 +150,7 @@ internal sealed class ClientTraffic
         {
             // Reset the limit on reply bytes, so that small reads cannot starve the large reads, which have their own limit.
             _replies.Renew();
-            _largeReads.ServeSlice(_serveLargeRead);
+            _largeReads.ServeSlice(ServeLargeRead);
         }
 
         _backpressure.RotateWriters();
@@ -195,7 +198,7 @@ internal sealed class ClientTraffic
         }
     }
 
-    /// <summary>Registers a connection with the replica once four bytes arrive. Returns false for a four-letter command.</summary>
+    /// <summary>Registers a connection with the replica once four bytes arrive. Returns false if it carries no session.</summary>
     private bool Attach(ConnectedClient client)
     {
         if (!client.Connection.TryPeekWord(out int word))
@@ -207,9 +210,28 @@ internal sealed class ClientTraffic
             return false;
         }
 
+        if (IsAbandonedResume(client.Connection, word))
+        {
+            Abort(client);
+            return false;
+        }
+
         client.IsAttached = true;
         _replica.Accept(client.Link, client.Connection.Certificate?.Subject);
         return true;
+    }
+
+    /// <summary>
+    /// Whether the client asked only to resume a session, and has disconnected since. A member finds such handshakes after a pause. Accepting
+    /// one would take the session from the member that the client uses now.
+    /// </summary>
+    private static bool IsAbandonedResume(ClientConnection connection, int length)
+    {
+        // The length prefix, the protocol version, the last zxid and the timeout precede the session id.
+        const int SessionIdOffset = 20;
+        bool resumes = connection.Received.Length >= SessionIdOffset + sizeof(long)
+            && BinaryPrimitives.ReadInt64BigEndian(connection.Received[SessionIdOffset..]) != 0;
+        return resumes && connection.Received.Length - sizeof(int) == length && connection.PollEnd();
     }
 
     private void ReceiveCommand(ConnectedClient client, int word)
@@ -359,6 +381,7 @@ internal sealed class ClientTraffic
             Abort(client);
         _slowReaders.KeepReadersAlive();
         _backpressure.KeepStalledAlive();
+        _heartbeats.SendDue();
         while (_slowReaders.TakeOverdue() is { } client)
             Abort(client);
     }

@@ -14,6 +14,9 @@ internal sealed record TrafficLimits
     /// <summary><c>globalOutstandingLimit</c>: the most unanswered requests in total. One per connection is always allowed.</summary>
     public int MaxOutstanding { get; init; } = 1000;
 
+    /// <summary>The heartbeat timeout that clients are told, in milliseconds, or 0 for no heartbeats.</summary>
+    public int HeartbeatTimeout { get; init; }
+
     public bool OpensLocalSessions { get; init; }
 
     /// <summary>

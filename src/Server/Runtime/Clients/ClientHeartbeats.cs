@@ -1,0 +1,59 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus.Liveness;
+using Coordination.Server.Replication;
+
+namespace Coordination.Server.Runtime.Clients;
+
+/// <summary>Sends <see cref="MemberHeartbeats"/> to clients whose requests wait. Idle connections cost nothing.</summary>
+/// <param name="timeout">The heartbeat timeout in milliseconds, or 0 for no heartbeats.</param>
+internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int timeout)
+{
+    private readonly HashSet<ConnectedClient> _waiting = [];
+    private long _dueAt;
+
+    /// <summary>Call this after reading from a client.</summary>
+    public void Observe(ConnectedClient client)
+    {
+        // A local session ends when its client moves to another member, so that client gets no reason to leave early.
+        if (timeout == 0 || client is not { IsClosing: false, Link: { WantsHeartbeats: true, Session.IsLocal: false } })
+            return;
+
+        if (!client.Link.KnowsHeartbeatTimeout)
+            Send(client.Link);
+        if (IsWaiting(client) && _waiting.Add(client) && _waiting.Count == 1)
+            timer.CheckBy(_dueAt = timer.Now + Heartbeats.IntervalOf(timeout));
+    }
+
+    public void SendDue()
+    {
+        if (timer.Now >= _dueAt)
+        {
+            _dueAt = timer.Now + Heartbeats.IntervalOf(timeout);
+            _waiting.RemoveWhere(static client => !IsWaiting(client));
+            foreach (ConnectedClient client in _waiting)
+            {
+                if (client.Unread == 0)
+                    Send(client.Link);
+            }
+        }
+
+        if (_waiting.Count > 0)
+            timer.CheckBy(_dueAt);
+    }
+
+    /// <summary>Whether a request is unanswered, may be unread, or has arrived only in part.</summary>
+    private static bool IsWaiting(ConnectedClient client) =>
+        !client.IsClosing && (client.Link.Outstanding > 0 || client.IsStalled || !client.Connection.Received.IsEmpty);
+
+    private void Send(ClientLink link)
+    {
+        link.KnowsHeartbeatTimeout = true;
+        int mark = link.Output.BeginFrame();
+        var writer = new JuteWriter(link.Output);
+        new ReplyHeader(MemberHeartbeats.Xid, -1, ErrorCode.Ok).Write(ref writer);
+        writer.WriteInt32(timeout);
+        writer.Flush();
+        link.Output.EndFrame(mark);
+        replica.Outbox.MarkDirty(link);
+    }
+}
