@@ -136,17 +136,60 @@ public sealed class SlowMemberTests : IAsyncLifetime
         Assert.Equal(_own.ConnectionString, $"{client.Session.Server}");
     }
 
+    [Fact]
+    public async Task A_client_that_was_paused_during_a_write_stays()
+    {
+        var clock = new ObservedTimeProvider();
+        await using CoordinationClient client = await ConnectAsync(_own, clock: clock);
+        _own.BlackHole();
+
+        await AssertStaysAsync(client, async () =>
+        {
+            for (int pause = 0; pause < 8; pause++)
+            {
+                await Task.Delay(30, Cancellation);
+                clock.Advance(2 * HeartbeatTimeout);
+            }
+
+            _own.Heal();
+        });
+    }
+
+    [Fact]
+    public async Task A_client_stays_during_a_long_request_and_a_long_response()
+    {
+        var member = System.Net.IPEndPoint.Parse(_ensemble[1].ConnectionString);
+        await using var narrow = FaultProxy.Start(token => FaultProxy.ConnectAsync(member, token), static () => static async (from, to, _, token) =>
+        {
+            byte[] buffer = new byte[1000];
+            while (await from.ReceiveAsync(buffer, token) is > 0 and int count)
+            {
+                await to.SendAsync(buffer.AsMemory(0, count), token);
+                await Task.Delay(HeartbeatTimeout / 20, token);
+            }
+        });
+        await using CoordinationClient client = await ConnectAsync(narrow);
+        int connections = narrow.AcceptedConnections;
+
+        await client.SetAsync("/value", new byte[30_000], cancellationToken: Cancellation);
+        await client.GetAsync("/value", Cancellation);
+
+        Assert.Equal((0, connections), (_suspensions, narrow.AcceptedConnections));
+    }
+
     private async Task AssertStaysAsync(CoordinationClient client, Func<Task> duringWrite)
     {
         await Task.WhenAll(client.SetAsync("/value", "new", cancellationToken: Cancellation).AsTask(), duringWrite());
         Assert.Equal(0, Volatile.Read(ref _suspensions));
     }
 
-    private async Task<CoordinationClient> ConnectAsync(FaultProxy own, bool knowsOther = true)
+    private async Task<CoordinationClient> ConnectAsync(FaultProxy own, bool knowsOther = true, TimeProvider? clock = null)
     {
         _other.RefusesConnections = true;
-        CoordinationClient client = await Processes.Clients.ConnectAsync(
-            knowsOther ? $"{own.ConnectionString},{_other.ConnectionString}" : own.ConnectionString, SessionTimeout, Cancellation);
+        CoordinationClient client = TestClient.Create(
+            knowsOther ? $"{own.ConnectionString},{_other.ConnectionString}" : own.ConnectionString,
+            static options => options.SessionTimeout = SessionTimeout,
+            clock ?? TimeProvider.System);
         await client.CreateAsync("/value", cancellationToken: Cancellation);
         _other.RefusesConnections = false;
         client.SessionChanges.Subscribe(change => Interlocked.Add(ref _suspensions, change.State == SessionState.Suspended ? 1 : 0));

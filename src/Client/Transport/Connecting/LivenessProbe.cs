@@ -12,7 +12,6 @@ internal sealed class LivenessProbe : IDisposable
 {
     private readonly ServerConnection _connection;
     private readonly bool _isSecure;
-    private bool _isSent;
 
     public LivenessProbe(IPEndPoint endPoint, string host, bool isSecure, TimeSpan now)
     {
@@ -31,6 +30,8 @@ internal sealed class LivenessProbe : IDisposable
     /// <summary>Whether the server has answered or has closed the connection, as it does at its connection limit.</summary>
     public bool HasReacted { get; private set; }
 
+    public bool IsSent { get; private set; }
+
     public bool HasAnswered { get; private set; }
 
     public void Poll()
@@ -38,7 +39,7 @@ internal sealed class LivenessProbe : IDisposable
         if (_connection.IsClosed)
             return;
 
-        if (!_isSent)
+        if (!IsSent)
         {
             SendIfConnected();
         }
@@ -61,13 +62,13 @@ internal sealed class LivenessProbe : IDisposable
         try
         {
             bool? isConnected = _connection.EndConnect(out SocketError error);
-            _isSent = isConnected == true;
+            IsSent = isConnected == true;
             HasReacted = error is SocketError.ConnectionReset or SocketError.Shutdown;
             if (isConnected == false)
                 Dispose();
-            else if (_isSent && _isSecure)
+            else if (IsSent && _isSecure)
                 _connection.Socket.Shutdown(SocketShutdown.Send);
-            else if (_isSent)
+            else if (IsSent)
                 _connection.Socket.Send("srvr"u8);
         }
         catch (SocketException)

@@ -21,6 +21,7 @@ internal sealed class SilenceCheck(ServerConnection suspect, ServerList servers,
     private readonly List<LivenessProbe> _others = [];
     private LivenessProbe? _answered;
     private long _polls;
+    private long? _roundTripPolls;
     private long _lastPoll = MaxPollsWithoutAnswer;
 
     public bool IsAlive => _own.Exists(static probe => probe.HasReacted);
@@ -29,13 +30,17 @@ internal sealed class SilenceCheck(ServerConnection suspect, ServerList servers,
     public bool IsInconclusive => _answered is null && _polls > _lastPoll;
 
     /// <summary>The server that answered, once the silent one has had its time. Check <see cref="IsAlive"/> first.</summary>
-    public LivenessProbe? Alternative => _polls > _lastPoll ? _answered : null;
+    public LivenessProbe? Alternative => _polls > Math.Max(_lastPoll, 3 * (_roundTripPolls ?? 0)) ? _answered : null;
 
     public void Poll(TimeSpan now)
     {
         if (_polls == 0)
             _own.Add(new(suspect.EndPoint, suspect.Host, isSecure, now));
         _own.ForEach(static probe => probe.Poll());
+
+        // A distant server needs two round trips for a probe, however near the others are.
+        if (_own[0].IsSent)
+            _roundTripPolls ??= _polls;
         if (_polls >= PollsBeforeOthers && _answered is null && !IsAlive)
             PollOthers(now);
         _polls++;

@@ -21,6 +21,7 @@ internal sealed class SilenceMonitor(Connector connector, ClientSession session,
     private TimeSpan _silentSince;
     private TimeSpan _stayAwakeUntil;
     private TimeSpan _connectLimit = FirstConnectLimit;
+    private bool _hadHeartbeats;
     private int _waiters;
     private long _lastWaiterTicks;
 
@@ -28,6 +29,9 @@ internal sealed class SilenceMonitor(Connector connector, ClientSession session,
     public TimeSpan? CheckAt { get; private set; }
 
     private bool HasAlternatives => _hasSeveralAddresses || connector.Servers.Count > 1;
+
+    /// <summary>A server without heartbeats would accept an abandoned handshake when it wakes, and take the session back.</summary>
+    private bool MustFinishResume => _connection is { Stage: ConnectionStage.Handshaking } && session.Id != 0 && !_hadHeartbeats;
 
     private TimeSpan HeartbeatTimeout => _connection is { Stage: ConnectionStage.Established } ? _connection.HeartbeatTimeout : default;
 
@@ -43,7 +47,7 @@ internal sealed class SilenceMonitor(Connector connector, ClientSession session,
                 return null;
 
             var began = new TimeSpan(Volatile.Read(ref _lastWaiterTicks));
-            return _progressAt - began > 2 * HeartbeatTimeout ? null : (began > _progressAt ? began : _progressAt) + (HeartbeatTimeout / 3);
+            return _progressAt - began > session.Timeout ? null : (began > _progressAt ? began : _progressAt) + (HeartbeatTimeout / 3);
         }
     }
 
@@ -61,7 +65,8 @@ internal sealed class SilenceMonitor(Connector connector, ClientSession session,
     public void BeforeSend(ServerConnection connection, RequestPipeline requests, TimeSpan now)
     {
         Follow(connection, now);
-        _connectLimit = FirstConnectLimit;
+        _hadHeartbeats |= HeartbeatTimeout > TimeSpan.Zero;
+        _connectLimit = HeartbeatTimeout > 3 * FirstConnectLimit ? HeartbeatTimeout / 3 : FirstConnectLimit;
         bool isSending = requests.HasQueued || session.DueHeartbeat(now) != Heartbeat.None;
 
         // A server with enforce.auth would close a new client that sends a request before the application has called AuthenticateAsync.
@@ -90,7 +95,7 @@ internal sealed class SilenceMonitor(Connector connector, ClientSession session,
         Follow(connection, now);
         bool isConnecting = connection?.Stage is ConnectionStage.Connecting or ConnectionStage.Securing or ConnectionStage.Handshaking;
         TimeSpan limit = isConnecting ? _connectLimit : HeartbeatTimeout;
-        bool isWatched = isConnecting ? HasAlternatives && !_wasFoundAlive : awaitsResponse && limit > TimeSpan.Zero;
+        bool isWatched = isConnecting ? HasAlternatives && !_wasFoundAlive && !MustFinishResume : awaitsResponse && limit > TimeSpan.Zero;
         if (!isWatched)
         {
             Reset();
