@@ -34,7 +34,8 @@ app.MapGet("/call/{service}", static (string service, IHttpClientFactory clients
     clients.CreateClient("services").GetStringAsync($"http://{service}/name", ct));
 app.MapGet("/pay/{id:int}", static async (int id, ICoordinationClient client, CancellationToken ct) =>
     (await client.CreateOrSetAsync($"/payments/{id}", "paid", ct)).Version).RequireLock("payments/{id}");
-app.MapGet("/locked", static () => "locked").RequireLock("locked");
+app.MapGet("/locked", static () => "locked").RequireLock("shared", TimeSpan.FromSeconds(5));
+app.MapGet("/locked/{id}", static (string id) => "locked").RequireLock("locked/{id}");
 app.MapGet("/protect/{text}", static (string text, IDataProtectionProvider keys) => keys.CreateProtector("test").Protect(text));
 app.MapGet("/cache/{key}/{fresh}", static (string key, string fresh, HybridCache cache, CancellationToken ct) =>
     cache.GetOrCreateAsync(key, _ => ValueTask.FromResult(fresh), cancellationToken: ct));

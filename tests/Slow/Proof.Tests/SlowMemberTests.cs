@@ -172,7 +172,7 @@ public sealed class SlowMemberTests : IAsyncLifetime
         int connections = narrow.AcceptedConnections;
 
         await client.SetAsync("/value", new byte[30_000], cancellationToken: Cancellation);
-        await client.GetAsync("/value", Cancellation);
+        Assert.NotNull(await client.TryGetAsync("/value", Cancellation));
 
         Assert.Equal((0, connections), (_suspensions, narrow.AcceptedConnections));
     }

@@ -40,7 +40,8 @@ public sealed class SilentMemberTests
     private static async Task<double> TimeAsync(ProductionApplication application)
     {
         long start = Stopwatch.GetTimestamp();
-        Assert.Equal("locked", await application.GetAsync("/locked"));
+        string[] bodies = await Task.WhenAll(application.GetAsync("/locked"), application.GetAsync($"/locked/{Guid.NewGuid()}"));
+        Assert.Equal(["locked", "locked"], bodies);
         return Stopwatch.GetElapsedTime(start).TotalSeconds;
     }
 }
