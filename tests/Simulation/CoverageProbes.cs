@@ -33,6 +33,7 @@ internal static class CoverageProbes
     [
         "commit-record-torn", "refused-SessionExpired", "served-despite-blocked-election-port", "served-despite-blocked-quorum-port",
         "multi-growth-refused", "slow-learner-dropped", "sync-failed-at-the-end", "writer-slowed",
+        "DiskKeepsUp", "DiskSlow", "client-left-slow-disk",
     ];
 
     /// <summary>Probes that random runs almost never hit. Scenarios reach some of them.</summary>

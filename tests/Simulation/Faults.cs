@@ -55,6 +55,7 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
                 Disks.Wipe(server);
             server.Disk.FailSyncAt = server.Disk.FailWriteAt = 0;
             server.SetDiskFull(false);
+            server.DiskJobs.ExtraLatency = 0;
             server.CancelPowerLoss();
             if (Lost.Contains(server.Sid))
             {
@@ -144,6 +145,7 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
         Try(rates.BlockPort, nameof(rates.BlockPort), static (faults, victim) => faults.BlockPort(victim), isUp: true);
         Try(rates.DamageFile, nameof(rates.DamageFile), static (faults, victim) => faults.Disks.TryDamage(victim, faults._faultRandom), isUp: true);
         Try(rates.ForeignDisk, nameof(rates.ForeignDisk), static (faults, victim) => faults.Disks.TryUseForeignDisk(victim, faults._faultRandom), isUp: true);
+        Try(rates.DegradeDisk, nameof(rates.DegradeDisk), static (faults, victim) => faults.DegradeDisk(victim), isUp: true);
         Next();
     }
 
@@ -178,6 +180,15 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
     private long Duration() => _faultRandom.Exponential(cluster.Plan.Tick * 1000L * _faultRandom.Of(1, 3, 10));
 
     private void Pause(SimulatedServer victim) => victim.Pause(cluster.Now + Duration(), readsClientsFirst: _faultRandom.NextBool(500));
+
+    private void DegradeDisk(SimulatedServer victim)
+    {
+        // Usually heal the other disks, because a member reacts only if the quorum is faster.
+        bool wasSlow = victim.DiskJobs.ExtraLatency > 0;
+        if (_faultRandom.NextBool(800))
+            Array.ForEach(cluster.Servers, static server => server.DiskJobs.ExtraLatency = 0);
+        victim.DiskJobs.ExtraLatency = wasSlow ? 0 : _faultRandom.Of(300_000, 800_000, 2_000_000);
+    }
 
     private void BlockPort(SimulatedServer victim)
     {

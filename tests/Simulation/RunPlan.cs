@@ -223,6 +223,8 @@ internal sealed record RunPlan
             plan = plan with { Faults = plan.Faults with { DamageFile = random.Between(1, 30) } };
         if (random.NextBool(200) && !plan.Reconfigures)
             plan = plan with { Faults = plan.Faults with { ForeignDisk = random.Between(1, 30) } };
+        if (random.NextBool(250))
+            plan = plan with { Faults = plan.Faults with { DegradeDisk = random.Between(1, 20) } };
         return plan with { Episodes = Episode.Draw(plan) };
     }
 }
@@ -261,6 +263,9 @@ internal sealed record FaultRates
 
     /// <summary>A server's disk stalls for a while.</summary>
     public int SlowDisk { get; init; }
+
+    /// <summary>All fsyncs of a server become slow, or fast again.</summary>
+    public int DegradeDisk { get; init; }
 
     /// <summary>A leader transfers leadership.</summary>
     public int HandOver { get; init; }

@@ -83,6 +83,13 @@ internal static class ServerChecks
                 "Free or add space on every member.");
         }
 
+        if (Metric(server, "disk_slow") > 0)
+        {
+            yield return new(Severity.Warning, "fsync",
+                $"The transaction log's disk on {server.Address} is much slower than the quorum, so clients are moved to other members.",
+                "Check the disk of dataLogDir (by default, dataDir). If the quorum comes to need this member, every write waits for it.");
+        }
+
         if (Metric(server, "fsync_threshold_exceed_count") is > 0 and long slow)
         {
             yield return new(Severity.Warning, "fsync", $"{server.Address} has had {Formats.Count(slow, "slow fsync")}.",

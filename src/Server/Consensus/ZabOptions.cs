@@ -102,6 +102,9 @@ internal sealed record ZabOptions
     /// <summary>Whether every learner gets a snapshot (Apache's <c>forceSnapshotSync</c>, for tests).</summary>
     public bool ForceSnapshot { get; init; }
 
+    /// <summary>The directory of the transaction log, for messages.</summary>
+    public string LogDirectory { get; init; } = "";
+
     public long InitMilliseconds => (long)Tick * InitLimit;
 
     public long SyncMilliseconds => (long)Tick * SyncLimit;

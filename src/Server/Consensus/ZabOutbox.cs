@@ -201,4 +201,6 @@ internal enum PeerTraceKind
     VotersDiffer,
     OtherEnsembleServes,
     WriteTooLarge,
+    DiskSlow,
+    DiskKeepsUp,
 }

@@ -45,6 +45,7 @@ internal sealed class ZabPeer : IPeer
         Masters = new MasterChoice(options.Sid);
         Heartbeats = new Heartbeats(options.HeartbeatTimeout);
         Attempts = new RoleAttempts(options);
+        SlowDisk = new SlowDiskDetector(Context, History);
         _role = new LookingRole(this);
     }
 
@@ -62,6 +63,8 @@ internal sealed class ZabPeer : IPeer
     public HistoryGuard Guard { get; }
 
     public DigestProbe Digests { get; }
+
+    public SlowDiskDetector SlowDisk { get; }
 
     public Epochs Epochs => Log.Epochs;
 
@@ -102,7 +105,7 @@ internal sealed class ZabPeer : IPeer
     public Zxid LastCommitted => History.Committed;
 
     /// <summary>When <see cref="Tick"/> is next due, in monotonic milliseconds.</summary>
-    public long NextTickAt => _role.NextTickAt;
+    public long NextTickAt => Math.Min(_role.NextTickAt, SlowDisk.NextCheckAt);
 
     /// <summary>Whether this server's free disk space is below the reserve (<c>coordination.diskReserveInKb</c>).</summary>
     public bool IsDiskFull => FullDisks.Contains(Options.Sid);
@@ -183,6 +186,14 @@ internal sealed class ZabPeer : IPeer
     {
         _role.CompleteIteration();
         AdvanceElection();
+    }
+
+    /// <summary>Compares this member's disk with the quorum. A leader whose disk is slow transfers leadership.</summary>
+    public void CheckDiskSpeed()
+    {
+        SlowDisk.Check();
+        if (SlowDisk.IsTrailing && _role is LeadingRole { HasSuccessorWithFreeSpace: true } leading && SlowDisk.TryTakeTransfer())
+            leading.TransferLeadershipTo(null);
     }
 
     public void Tick()

@@ -110,7 +110,7 @@ internal sealed partial class ServerLog
     {
         foreach (PeerTrace trace in events)
         {
-            if (Integrity.TryTrace(trace) || TryTraceEvent(trace))
+            if (Integrity.TryTrace(trace) || SlowDiskLog.TryTrace(logger, trace) || TryTraceEvent(trace))
                 continue;
             if (trace.Kind is PeerTraceKind.Violation or PeerTraceKind.ImplausibleEpoch or PeerTraceKind.SteppedDown or PeerTraceKind.VoteRefused
                 or PeerTraceKind.HandOverFailed)

@@ -297,6 +297,7 @@ internal sealed class Member : IAsyncDisposable
         StoresMembers = _options.MembersInDataDirectory,
         HasObserverMasters = _options.ObserverMasterPort > 0,
         ForceSnapshot = _options.ForceSnapshots,
+        LogDirectory = options.SeparateLogDirectory ?? options.DataDirectory,
         MaxBytesOfReserve = reserve.ShareForWrites,
         MinNotificationInterval = (int)_options.MinNotificationInterval.TotalMilliseconds,
         MaxNotificationInterval = (int)_options.MaxNotificationInterval.TotalMilliseconds,

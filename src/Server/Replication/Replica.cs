@@ -331,6 +331,9 @@ internal sealed class Replica : IPeerEvents
             _gate.HoldOrResume();
         }
         while (_syncs.HasNew);
+
+        ensemble.CheckDiskSpeed();
+        _gate.Redirect.Advance();
     }
 
     /// <summary>

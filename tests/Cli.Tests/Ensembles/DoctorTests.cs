@@ -76,6 +76,8 @@ public sealed class DoctorTests
     [InlineData("disk Warning", "disk_free_bytes=5000000000 disk_total_bytes=100000000000")]
     [InlineData("", "disk_free_bytes=50000000000 disk_total_bytes=1000000000000")]
     [InlineData("disk Warning", "disk_rejected_writes=3")]
+    [InlineData("fsync Warning", "disk_slow=1")]
+    [InlineData("", "disk_slow=0")]
     [InlineData("memory Warning", "memory_tree_bytes=81 memory_tree_limit_bytes=100")]
     [InlineData("descriptors Warning", "open_file_descriptor_count=900 max_file_descriptor_count=1024")]
     [InlineData("", "open_file_descriptor_count=-1 max_file_descriptor_count=-1")]

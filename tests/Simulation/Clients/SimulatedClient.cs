@@ -66,6 +66,12 @@ internal sealed class SimulatedClient
     /// <summary>The only server that the client connects to; 0 for any.</summary>
     public long Home { get; set; }
 
+    /// <summary>The timeout of new sessions in milliseconds; null for a random one.</summary>
+    public int? SessionTimeout { get; set; }
+
+    /// <summary>Whether the client tries the servers in order, as real clients do, instead of at random.</summary>
+    public bool RotatesServers { get; set; }
+
     /// <summary>The session id; 0 for none.</summary>
     public long Session { get; private set; }
 
@@ -208,8 +214,10 @@ internal sealed class SimulatedClient
 
     private bool Connect()
     {
-        // Retry the same server half of the time.
-        if (_server == 0 || _random.NextBool(500))
+        // By default, retry the same server half of the time.
+        if (RotatesServers && Home == 0)
+            _server = 1 + (_server % _cluster.Servers.Length);
+        else if (_server == 0 || _random.NextBool(500))
             _server = Home != 0 ? Home : 1 + _random.Below(_cluster.Servers.Length);
         SimulatedServer server = _cluster.Server(_server);
 
@@ -230,7 +238,7 @@ internal sealed class SimulatedClient
         _mustSee = 0;
         if (Session == 0)
         {
-            _timeout = _cluster.Plan.Tick * _random.Between(2, 20);
+            _timeout = SessionTimeout ?? (_cluster.Plan.Tick * _random.Between(2, 20));
             _password = new byte[16];
             _lastXid = 0;
         }

@@ -136,6 +136,8 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
                 continue;
 
             cluster.Trace.Add(cluster.Now, server.Sid, "closes client", link.SessionId, 0, link.Close.ToString());
+            if (link.Close == CloseReason.SlowDisk)
+                cluster.Probes.Hit("client-left-slow-disk");
             if (link.Close == CloseReason.SessionMovedAway)
                 wire.Client.CheckMovedDisconnect(wire);
             wire.IsClosedAtServer = true;

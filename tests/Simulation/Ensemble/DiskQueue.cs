@@ -57,6 +57,9 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
         }
     }
 
+    /// <summary>The microseconds that are added to every batch.</summary>
+    public long ExtraLatency { get; set; }
+
     /// <summary>The earliest time at which a new job can start.</summary>
     public long BusyUntil => Math.Max(_busyUntil, _isRunning ? _runningUntil : 0);
 
@@ -142,7 +145,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
 
         (_waiting, _running) = (_running, _waiting);
         _isRunning = true;
-        long duration = (cluster.Plan.SyncLatency / 2) + random.Exponential(cluster.Plan.SyncLatency);
+        long duration = ExtraLatency + (cluster.Plan.SyncLatency / 2) + random.Exponential(cluster.Plan.SyncLatency);
         _runningUntil = Math.Max(cluster.Now, _busyUntil) + duration;
         cluster.Events.Add(_runningUntil, new SimulatedEvent(EventKind.DiskDone, server, null, ++_number));
         if (!IsPowerLossScheduled)

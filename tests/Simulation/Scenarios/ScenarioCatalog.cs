@@ -33,6 +33,7 @@ internal static class ScenarioCatalog
         DiskScenarios.LostDisk,
         DiskScenarios.DisksLostOneByOne,
         DiskScenarios.HangingLeader,
+        .. SlowDiskScenarios.All,
         IntegrityScenarios.LeftoverVolume,
         IntegrityScenarios.ForeignBesideEmptied,
         IntegrityScenarios.RestoredMajority,

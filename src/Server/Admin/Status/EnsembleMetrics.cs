@@ -17,6 +17,7 @@ internal static class EnsembleMetrics
             metrics.Text("ensemble_id", identity.Id.ToString("N"));
         metrics.Gauge("quorum_size", peer.Membership.Committed.Members.Count(static member => member.IsParticipant));
         metrics.Gauge("current_epoch", peer.Epochs.Current);
+        metrics.Gauge("disk_slow", peer.SlowDisk.IsSlow ? 1 : 0);
 
         PeerStatistics counts = peer.Statistics;
         metrics.Counter("looking_count", counts.Elections);

@@ -16,7 +16,7 @@ internal static class EnsembleSettings
         Setting.Milliseconds("coordination.heartbeatTimeout", (0, int.MaxValue), o => o.Ensemble.HeartbeatTimeout,
             (o, v) => o.Ensemble.HeartbeatTimeout = v,
             "How long the leader's process can be silent before the other members elect a new leader. 0 turns the heartbeat off. "
-            + "Only `syncLimit` applies to Apache members."),
+            + "Only `syncLimit` applies to Apache members. It also governs the [detection of a slow disk](../server/ensembles.md#one-slow-disk)."),
         Setting.Number("connectToLearnerMasterLimit", "ticks", (0, int.MaxValue), o => o.Ensemble.ConnectLimit, (o, v) => o.Ensemble.ConnectLimit = (int)v,
             "The time limit for connecting to the leader. 0 means `initLimit`."),
         Setting.Optional("dynamicConfigFile", o => o.Ensemble.DynamicFile, (o, v) => o.Ensemble.DynamicFile = v,

@@ -275,6 +275,8 @@ internal sealed class LeadingRole : Role
 
     public bool HasSuccessor => _transfer.HasSuccessor(withFreeSpace: false);
 
+    public bool HasSuccessorWithFreeSpace => _transfer.HasSuccessor(withFreeSpace: true);
+
     public bool IsTransferringLeadership => _transfer.IsPending;
 
     public string? TransferFailure => _transfer.Failure;
@@ -316,7 +318,7 @@ internal sealed class LeadingRole : Role
 
     public void ApplyDiskPolicy()
     {
-        if (MayPropose && _disks.Apply(Peer.IsDiskFull && _transfer.HasSuccessor(withFreeSpace: true)))
+        if (MayPropose && _disks.Apply(Peer.IsDiskFull && HasSuccessorWithFreeSpace))
             TransferLeadershipTo(null);
     }
 

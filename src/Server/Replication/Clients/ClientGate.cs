@@ -33,7 +33,10 @@ internal sealed class ClientGate(
 
     public bool AreClientsHeld { get; private set; }
 
-    public long NextTickAt => serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom));
+    public long NextTickAt => Math.Min(
+        Redirect.NextSweepAt, serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom)));
+
+    public SlowDiskRedirect Redirect { get; } = new(context, applied, serving, connections);
 
     /// <summary>
     /// How long clients stay connected without a leader. This is longer than a failover. It is one tick less than <c>syncLimit</c>, to
@@ -72,7 +75,11 @@ internal sealed class ClientGate(
 
         link.KnowsReadOnly = request.ReadOnly is not null;
         bool lacksQuorum = context.Peer.LeadsWithoutQuorum;
-        if (serving.IsReadOnly || (!_rejectsClients && serving.CanAcceptWrites && !lacksQuorum))
+        if (Redirect.Rejects(link, request))
+        {
+            connections.Close(link, CloseReason.SlowDisk);
+        }
+        else if (serving.IsReadOnly || (!_rejectsClients && serving.CanAcceptWrites && !lacksQuorum))
         {
             handshakes.Connect(link, request);
         }

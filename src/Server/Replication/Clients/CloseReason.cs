@@ -52,4 +52,7 @@ internal enum CloseReason
 
     /// <summary>The watches of a reconnecting client exceed a limit. The client tries another server.</summary>
     WatchesRejected,
+
+    /// <summary>This member's disk trails the quorum. The client tries another server.</summary>
+    SlowDisk,
 }
