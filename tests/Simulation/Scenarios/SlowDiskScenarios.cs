@@ -43,6 +43,14 @@ internal static class SlowDiskScenarios
                 Run(context, 15 * Second);
             }
         }),
+        Stays("shared storage stalls, on one member first", static context =>
+        {
+            context.Server(1).DelayDisk(5 * Second);
+            context.Commit(1);
+            context.Server(2).DelayDisk(5 * Second);
+            context.Server(3).DelayDisk(5 * Second);
+            Run(context, 8 * Second);
+        }),
         Stays("a process rarely gets the CPU", static context =>
         {
             for (int i = 0; i < 40; i++)

@@ -39,6 +39,10 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     private long _stalled;
     private Zxid _persisted;
 
+    // Since when proposals have been pending without any commit.
+    private long? _uncommittedSince;
+    private Zxid _committed;
+
     /// <summary>Whether the disk was found slow, and has not kept up for <see cref="RecoveryTime"/> since.</summary>
     public bool IsSlow { get; private set; }
 
@@ -66,6 +70,11 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
             return;
 
         CountWait();
+        WatchCommits();
+
+        // Slow fsyncs that are far apart do not add up.
+        if (!IsSlow && context.Now - _lateAt > RecoveryTime)
+            _waitedBefore = 0;
         if (context.Status is not { IsEstablished: true, State: not PeerState.Observing })
         {
             (_next, _last) = (null, null);
@@ -104,6 +113,15 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
             (_persisted, _stalled) = (history.Persisted, 0);
     }
 
+    /// <summary>Notices a quorum that stalls after it has committed the timed entry, as when all members share their storage.</summary>
+    private void WatchCommits()
+    {
+        if (_committed != history.Committed || history.Last == history.Committed)
+            (_committed, _uncommittedSince) = (history.Committed, null);
+        if (history.Last > history.Committed)
+            _uncommittedSince ??= context.Now;
+    }
+
     private Sample? WithCommitTime(Sample? sample) => sample is { CommitTime: null } open && open.Entry <= history.Committed
         ? open with { CommitTime = context.Now - open.AppendedAt }
         : sample;
@@ -111,7 +129,7 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     private void Evaluate(Sample timed)
     {
         long commitTime = timed.CommitTime ?? (context.Now - timed.AppendedAt);
-        bool isQuorumSlow = commitTime > LateLimit;
+        bool isQuorumSlow = commitTime > LateLimit || context.Now - _uncommittedSince > LateLimit;
         bool isPersisted = timed.Entry <= history.Persisted;
         if (isPersisted && _isLate)
             TimeNext(_waitedBefore + _waited);
@@ -141,6 +159,7 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     private void NoteKeepingUp()
     {
         TimeNext(waitedBefore: 0);
+        _stalled = 0;
         if (!IsSlow || context.Now - _lateAt < RecoveryTime)
             return;
 
