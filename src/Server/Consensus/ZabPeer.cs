@@ -188,11 +188,10 @@ internal sealed class ZabPeer : IPeer
         AdvanceElection();
     }
 
-    /// <summary>Compares this member's disk with the quorum. A leader whose disk is slow transfers leadership.</summary>
-    public void CheckDiskSpeed()
+    /// <summary>Transfers leadership if this server leads, its disk is slow, and a follower can take over.</summary>
+    public void YieldForSlowDisk()
     {
-        SlowDisk.Check();
-        if (SlowDisk.IsTrailing && _role is LeadingRole { HasSuccessorWithFreeSpace: true } leading && SlowDisk.TryTakeTransfer())
+        if (_role is LeadingRole { HasSuccessorWithFreeSpace: true } leading && SlowDisk.TryTakeTransfer())
             leading.TransferLeadershipTo(null);
     }
 

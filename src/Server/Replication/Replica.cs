@@ -332,7 +332,7 @@ internal sealed class Replica : IPeerEvents
         }
         while (_syncs.HasNew);
 
-        ensemble.CheckDiskSpeed();
+        ensemble.SlowDisk.Check();
         _gate.Redirect.Advance();
     }
 

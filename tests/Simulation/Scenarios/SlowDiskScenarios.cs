@@ -65,7 +65,7 @@ internal static class SlowDiskScenarios
     ];
 
     private static Scenario Moves(string fault, long sid, Action<SimulatedServer> inject) =>
-        Create($"{fault}, and clients and leadership move within 5 s", context =>
+        Create($"{fault}, and clients move within 5 s", context =>
         {
             SimulatedClient[] clients = context.Cluster.Clients;
             long[] sessions = Array.ConvertAll(clients, static client => client.Session);
@@ -74,8 +74,8 @@ internal static class SlowDiskScenarios
                 client.Home = 0;
             inject(context.Server(sid));
             Run(context, 5 * Second);
-            Check(context, context.Leader != sid && context.Leader != 0, "no other member leads");
             Check(context, clients.All(client => others.Any(client.IsServedBy)), "a client has not moved");
+            context.Until("another member leads", () => context.Leader != sid && context.Leader != 0, ticks: 3);
             Check(context, clients.Select(static client => client.Session).SequenceEqual(sessions), "a session was lost");
         });
 
@@ -112,6 +112,7 @@ internal static class SlowDiskScenarios
         client.ExpectProgress();
         Run(context, 40 * Second);
         Check(context, IsSlow(slow) && CountMoves(context) == moves, "a client was disconnected again");
+        Check(context, context.Leader == 3, "the leader left its client without service while it rejoined");
         Check(context, client.IsServedBy(slow) && client.Progress > 10 && client.Session == session, $"{client} is not served");
     }
 

@@ -95,7 +95,7 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     /// <summary>Whether a leader should start a transfer now. Attempts are spaced out, because a failed one can pause writes.</summary>
     public bool TryTakeTransfer()
     {
-        if (!IsSlow || !_isLate || context.Now < _nextTransferAt)
+        if (!IsTrailing || context.Now - _lateAt > RecoveryTime || context.Now < _nextTransferAt)
             return false;
 
         _nextTransferAt = context.Now + TransferInterval;

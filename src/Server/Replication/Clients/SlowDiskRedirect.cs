@@ -4,7 +4,7 @@ using Coordination.Server.Consensus.Liveness;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>Moves clients to other members while this member's disk trails the quorum.</summary>
+/// <summary>Moves clients, and then leadership, to other members while this member's disk trails the quorum.</summary>
 /// <remarks>
 /// The protocol has no redirect, and does not say which members a client knows. So a client is disconnected once and briefly rejected. If
 /// it still returns, it has no other member, and stays. Local sessions are never moved, because no other member could resume them.
@@ -20,6 +20,9 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
     /// <summary>How long a session that was opened despite the slow disk stays connected, so that short commands finish.</summary>
     private const int NewSessionGrace = 10_000;
 
+    /// <summary>How long a disconnected client that has no other member may take to return.</summary>
+    private const int ReturnTime = 4000;
+
     private const int RetentionTime = 30_000;
 
     // When each client was first sent away. A client without a session is known only by its address.
@@ -27,6 +30,7 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
     private readonly Dictionary<IPAddress, long> _addresses = [];
     private readonly List<ClientLink> _leaving = [];
     private long _startedAtWall;
+    private long _disconnectedAt;
 
     public long NextSweepAt { get; private set; } = long.MaxValue;
 
@@ -34,8 +38,11 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
 
     private bool IsStarted => NextSweepAt != long.MaxValue;
 
-    // No member can resume a session while the leader's disk hangs, so that leader keeps its clients until it has stepped down.
-    private bool AreOthersFaster => Disk.IsTrailing && !serving.IsReadOnly && !(serving.IsLeading && Disk.IsHanging);
+    private bool AreOthersFaster => Disk.IsTrailing && !serving.IsReadOnly;
+
+    // Rejoining on a slow disk can outlast a session, so a leader that can still serve stays while a client depends on it.
+    private bool IsVacated =>
+        context.Now - _disconnectedAt >= ReturnTime && !connections.All.Any(static link => link.AwaitsSession || link.Stage == LinkStage.Serving);
 
     public bool Rejects(ClientLink link, in ConnectRequest request)
     {
@@ -68,6 +75,8 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
             Sweep();
         if (_leaving.Count > 0)
             _leaving.RemoveAll(DisconnectIfReady);
+        if (Disk.IsHanging)
+            context.Ensemble.YieldForSlowDisk();
     }
 
     private void Stop()
@@ -87,6 +96,8 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
         ForgetOld(_sessions, session => connections.TryGet(session, out _));
         if (AreOthersFaster)
             _leaving.AddRange(connections.All.Where(MustLeave));
+        if (IsVacated)
+            context.Ensemble.YieldForSlowDisk();
     }
 
     private bool MustLeave(ClientLink link)
@@ -114,6 +125,7 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
         if (link.Stage == LinkStage.Closed)
             return;
 
+        _disconnectedAt = context.Now;
         if (link.SessionId != 0)
             _sessions[link.SessionId] = context.Now;
         connections.Close(link, CloseReason.SlowDisk);

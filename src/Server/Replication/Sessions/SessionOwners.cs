@@ -96,7 +96,8 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     /// </summary>
     private (long Sid, Zxid MovedAt) Move(long id, long sid, in (long Sid, Zxid MovedAt) owner)
     {
-        if (owner.Sid == sid && owner.MovedAt > applied.LastProcessed)
+        Zxid admittedUpTo = sid == context.OwnSid ? applied.LastProcessed : context.Peer.LastCommitted;
+        if (owner.Sid == sid && owner.MovedAt > admittedUpTo)
             return owner;
 
         proposer.Begin();

@@ -46,12 +46,12 @@ public sealed class SlowMemberDiskTests : IAsyncDisposable
         await Eventually.HoldsAsync(async () => (await Task.WhenAll(others.Select(CountSessionsAsync))).Sum() == _clients.Count, ensemble.ToString);
         TimeSpan moved = Stopwatch.GetElapsedTime(start);
         double degraded = await MeasureRateAsync();
+        await Eventually.HoldsAsync(async () => await slow.ModeAsync(Cancellation) != "leader", ensemble.ToString);
         _isStopping = true;
         await contenders.WaitAsync(Hang.Limit, Cancellation);
 
         Assert.False(kept.HandleLostToken.IsCancellationRequested);
         Assert.Null(await _clients[^1].CreateLock("/kept").TryAcquireAsync(Cancellation));
-        Assert.NotEqual("leader", await slow.ModeAsync(Cancellation));
         Assert.True(slow.HasLogged($"disk is slow: fsyncs in '{slow.LogDirectory}'"), slow.ToString());
         Assert.DoesNotContain(others, static member => member.HasLogged("disk is slow"));
         if (!isLeader)
