@@ -65,7 +65,7 @@ public sealed class EnsembleLeadershipTransferTests
 
     /// <summary>
     /// The client reconnects to the future leader, which asks the current leader to revalidate the session. That request is still
-    /// unanswered, because the current leader's proposals are not on its own disk yet.
+    /// unanswered, because the session's creation is not on the current leader's own disk yet.
     /// </summary>
     [Fact]
     public void Session_resumed_during_a_leadership_transfer_does_not_wait_for_another_sessions_write()
@@ -74,9 +74,9 @@ public sealed class EnsembleLeadershipTransferTests
         ScriptedMember leader = cluster.Leader;
         ScriptedMember successor = cluster.Followers[0];
         TestClient writer = leader.Connect();
-        TestClient earlier = cluster.Followers[1].Connect();
         cluster.Settle();
         leader.IsDiskHeld = true;
+        TestClient earlier = cluster.Followers[1].Connect();
         writer.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         TestClient back = successor.Accept();
         back.SendConnect(new ConnectRequest(0, 0, 30_000, earlier.SessionId, earlier.Handshake.Password, false));

@@ -41,6 +41,31 @@ public sealed class ResumeRetryTests
         Assert.Single(leader.Log, entry => IsMoveOf(old, TransactionCodec.Read(entry.Bytes).Header));
     }
 
+    [Fact]
+    public void Session_resume_on_a_follower_waits_for_the_sessions_writes_but_not_for_the_leaders_disk()
+    {
+        ScriptedEnsemble cluster = new();
+        ScriptedMember home = cluster.Followers[0];
+        ScriptedMember other = cluster.Followers[1];
+        TestClient old = other.Connect();
+        cluster.Settle();
+        cluster.Leader.IsDiskHeld = true;
+        TestClient first = BeginResume(old, home);
+        cluster.Drain();
+        Assert.Equal(1, first.Waiting);
+        Assert.Equal(old.SessionId, first.ReadConnectResponse().SessionId);
+
+        other.IsDiskHeld = true;
+        first.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
+        TestClient second = BeginResume(old, home);
+        cluster.Drain();
+        Assert.Equal(0, second.Waiting);
+
+        other.IsDiskHeld = false;
+        cluster.Drain();
+        Assert.Equal(1, second.Waiting);
+    }
+
     /// <summary>The response to the first attempt is in flight when the client retries, and the second attempt is applied last.</summary>
     [Fact]
     public void Retrying_a_session_resume_on_the_same_server_does_not_disconnect_the_client()
