@@ -14,6 +14,7 @@
     - href: sdk/changing-configuration.md
     - href: sdk/testing.md
     - href: sdk/hosting.md
+    - href: sdk/crash-recovery.md
     - href: sdk/inspection.md
     - href: sdk/analyzers.md
     - href: sdk/samples.md

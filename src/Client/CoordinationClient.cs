@@ -14,6 +14,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     private readonly CallRetry? _retry;
     private readonly EnsembleProbe _probe;
     private readonly ClientLifetime _lifetime;
+    private readonly SessionRecovery? _recovery;
 
     /// <summary>Initializes a new client without connecting it.</summary>
     /// <param name="options">The client options. The client keeps a copy.</param>
@@ -46,6 +47,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
         _probe = new(this, () => endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
+        _recovery = _options.RecoveryDirectory is null ? null : new(_options, services ?? new(), _loop, _log);
         if (_options.SharedServicesPath is { } shared)
         {
             string chroot = endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
@@ -57,7 +59,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     private CoordinationClient(CoordinationClient owner, AclSelector access)
     {
         (_options, _log, _metrics, _loop) = (owner._options, owner._log, owner._metrics, owner._loop);
-        (_retry, _probe, Quorum) = (owner._retry, owner._probe, owner.Quorum);
+        (_retry, _probe, Quorum, _recovery) = (owner._retry, owner._probe, owner.Quorum, owner._recovery);
         _lifetime = new(this, _options, _loop, access, _metrics, _log) { Owner = owner._lifetime };
     }
 
@@ -108,7 +110,10 @@ public sealed partial class CoordinationClient : ICoordinationClient
         await OpenAsync(cancellationToken);
         try
         {
-            return await Time.WaitAsync(_loop.Publisher.WhenConnected, _options.ConnectTimeout, cancellationToken);
+            SessionInfo session = await Time.WaitAsync(_loop.Publisher.WhenConnected, _options.ConnectTimeout, cancellationToken);
+            if (_recovery is not null)
+                await _recovery.EnsureStartedAsync().WaitAsync(cancellationToken);
+            return session;
         }
         catch (TimeoutException e)
         {
@@ -132,7 +137,10 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// A ticket, or <see langword="null"/> if there is no session. The ticket is valid for the current session only: subscribe to
     /// <see cref="SessionChanges"/> and export again when the session changes.
     /// </returns>
-    public SessionTicket? ExportSession() => _loop.Ticket;
+    /// <remarks>
+    /// The session is first erased from <see cref="CoordinationOptions.RecoveryDirectory"/>. If that fails, no ticket is returned.
+    /// </remarks>
+    public SessionTicket? ExportSession() => Export(_loop.Ticket);
 
     /// <summary>
     /// Closes this client but keeps its session and ephemeral znodes alive, so that another process can resume the session.
@@ -162,7 +170,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
             await parts.Deletes.FinishAsync();
         }
 
-        SessionTicket? ticket = await _loop.DetachAsync();
+        SessionTicket? ticket = Export(await _loop.DetachAsync());
         await DisposeAsync();
         return ticket;
     }
@@ -180,6 +188,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
             await parts.Sweeper.SweepBeforeCloseAsync();
         Dispose();
         await _loop.Ended;
+        if (_recovery is not null)
+            await _recovery.FinishAsync();
         await _log.WrittenAsync();
     }
 
@@ -206,6 +216,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
             ? call(parts, arguments, cancellationToken)
             : _retry.RunAsync(call, parts, arguments, cancellationToken));
     }
+
+    private SessionTicket? Export(SessionTicket? ticket) => ticket is null || _recovery is null ? ticket : _recovery.Export(ticket);
 
     private ValueTask<ClientComponents> OpenAsync(CancellationToken cancellationToken) => _lifetime.OpenAsync(cancellationToken);
 }

@@ -108,6 +108,16 @@ public sealed class CoordinationOptions
     /// <remarks>It is used in addition to <c>/services</c>, by registrations and directories that do not set their own base path.</remarks>
     public string? SharedServicesPath { get; set => field = value is "" ? null : value; }
 
+    /// <summary>
+    /// Gets or sets a local directory in which the client records its session. After a crash, the next client that starts with this
+    /// directory ends that session, which releases its locks at once. The default, <see langword="null"/>, lets the session expire.
+    /// </summary>
+    /// <remarks>
+    /// Instances can share the directory: the session of a running or paused process is never ended. Child processes and requests in flight
+    /// can outlive a lock holder, so protect their writes with the fencing token. If the directory is unusable, the client logs a warning.
+    /// </remarks>
+    public string? RecoveryDirectory { get; set => field = string.IsNullOrWhiteSpace(value) ? null : value.Trim(); }
+
     /// <summary>Gets or sets the TLS options, including the client certificate.</summary>
     public TlsOptions Tls { get; set => field = value ?? new(); } = new();
 
@@ -147,6 +157,7 @@ public sealed class CoordinationOptions
             FollowEnsemble = FollowEnsemble,
             DefaultAccess = DefaultAccess,
             SharedServicesPath = SharedServicesPath,
+            RecoveryDirectory = RecoveryDirectory,
             Tls = Tls.Clone(),
             Sasl = Sasl.Clone(),
             DisableTracing = DisableTracing,

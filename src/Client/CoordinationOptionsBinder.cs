@@ -47,6 +47,7 @@ internal static class CoordinationOptionsBinder
         [nameof(CoordinationOptions.ConnectionString)] =
             Text with { Expected = $"one string, for example \"{ConnectionStringParser.Example}\"" },
         [nameof(CoordinationOptions.SharedServicesPath)] = Text with { Expected = "one string, for example \"/apps/:services\"" },
+        [nameof(CoordinationOptions.RecoveryDirectory)] = Text with { Expected = "one string, for example \"/run/orders\"" },
         [nameof(CoordinationOptions.SessionTimeout)] = Duration,
         [nameof(CoordinationOptions.ConnectTimeout)] = Duration,
         [nameof(CoordinationOptions.OperationTimeout)] = Duration,

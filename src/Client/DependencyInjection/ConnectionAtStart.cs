@@ -34,7 +34,13 @@ internal sealed class ConnectionAtStart(IServiceProvider services, string option
             return;
 
         CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(optionsName);
-        if (options.WaitForConnectionAtStart && inProcess == (options.ConnectionString.Length == 0))
+        if (inProcess != (options.ConnectionString.Length == 0))
+            return;
+
+        // Recovery must not wait for this instance's first call, because other instances may be waiting for its predecessor's locks.
+        if (options.WaitForConnectionAtStart)
             await CoordinationBuilder.ClientOf(services, key).ConnectAsync(cancellationToken);
+        else if (options.RecoveryDirectory is not null)
+            GuaranteedDeletes.Leave(CoordinationBuilder.ClientOf(services, key).ConnectAsync(CancellationToken.None).AsTask());
     }
 }

@@ -8,8 +8,13 @@ internal static class ContendingProcess
 {
     public static async Task RunAsync(Settings settings, CancellationToken stop)
     {
-        await using CoordinationClient client = CoordinationClient.Create(
-            settings.Text("server"), options => options.SessionTimeout = settings.Milliseconds("session-timeout"));
+        await using CoordinationClient client = CoordinationClient.Create(settings.Text("server"), options =>
+        {
+            options.SessionTimeout = settings.Milliseconds("session-timeout");
+            options.RecoveryDirectory = settings.Has("recovery") ? settings.Text("recovery") : null;
+        });
+        if (settings.Has("recovery"))
+            Console.WriteLine($"> session {(await client.ConnectAsync(stop)).Id}");
         using EventReporter reporter = await EventReporter.ConnectAsync(settings.Number("recorder"));
         using ResourceConnection? resource = settings.Has("resource") ? ResourceConnection.Open(settings.Number("resource")) : null;
 
