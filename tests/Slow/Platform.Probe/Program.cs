@@ -9,6 +9,7 @@ try
         ["restart", string directory] => Scenarios.RestartAsync(directory),
         ["dead-servers"] => Scenarios.ConnectPastDeadServersAsync(),
         ["link"] => Scenarios.RefuseAndRestoreLinkAsync(),
+        ["recover", string directory] => RecoveryScenario.HoldAsync(directory),
         ["ensemble", string directory] => Scenarios.FailOverAsync(directory),
         _ => throw new ArgumentException($"Unknown scenario: {string.Join(' ', args)}"),
     });
