@@ -18,11 +18,14 @@ internal sealed class SessionRecovery
     private readonly SessionLoop _loop;
     private readonly ILogger _log;
     private readonly TicketDirectory _directory;
-    private readonly Lazy<Task> _startup;
+    private readonly Lock _startupGate = new();
+
+    // Held during file access, which can be slow.
     private readonly Lock _gate = new();
 
     // The sessions that were already recorded, and those that another process may use because the application has their tickets.
     private readonly HashSet<long> _notToRecord = [];
+    private volatile Task? _startup;
     private TicketFile? _file;
     private long _recordedId;
 
@@ -35,7 +38,6 @@ internal sealed class SessionRecovery
             ? TicketDirectory.EnsembleOf(options.ConnectionString)
             : $"embedded {AppContext.BaseDirectory} {services.Name}";
         _directory = new(options.RecoveryDirectory!, ensemble, loop.Time.Pauses, log);
-        _startup = new(() => WaitBrieflyAsync(Task.Run(StartAsync), loop.Time.Timeouts));
         if (services.Resume is { } resumed)
             _notToRecord.Add(resumed.Id);
         loop.Publisher.Changes.Subscribe(OnChange);
@@ -44,7 +46,13 @@ internal sealed class SessionRecovery
     /// <summary>
     /// Starts the recovery once, and waits briefly for it. It needs a session first, so that an outage does not use up the tickets.
     /// </summary>
-    public Task EnsureStartedAsync() => _loop.Ticket is null ? Task.CompletedTask : _startup.Value;
+    public Task EnsureStartedAsync()
+    {
+        if (_loop.Ticket is null)
+            return Task.CompletedTask;
+        lock (_startupGate)
+            return _startup ??= WaitBrieflyAsync(Task.Run(StartAsync), _loop.Time.Timeouts);
+    }
 
     /// <summary>Ensures that no recovery ends a session. Returns the ticket, or null if it is not safe to use.</summary>
     public SessionTicket? Export(SessionTicket ticket)
@@ -58,7 +66,7 @@ internal sealed class SessionRecovery
 
     /// <summary>Waits briefly for the remaining work of a closed client, because the process may exit next.</summary>
     public Task FinishAsync() =>
-        WaitBrieflyAsync(Task.WhenAll(Task.Run(TryErase), _startup.IsValueCreated ? _startup.Value : Task.CompletedTask), _loop.Time.Pauses);
+        WaitBrieflyAsync(Task.WhenAll(Task.Run(TryErase), _startup ?? Task.CompletedTask), _loop.Time.Pauses);
 
     private static async Task WaitBrieflyAsync(Task work, TimeProvider time) => await work.WaitAsync(MaxWait, time)
         .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);

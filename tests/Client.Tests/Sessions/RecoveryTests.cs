@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Coordination.Protocol;
+using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -110,17 +111,13 @@ public sealed class RecoveryTests(EmbeddedServerFixture server) : IClassFixture<
     [Fact]
     public async Task A_new_session_replaces_the_file_of_an_expired_one()
     {
-        await using CoordinationClient client = await StartAsync();
+        await using EmbeddedServer own = await EmbeddedServer.StartAsync(new() { TimeProvider = new ObservedTimeProvider() }, Cancellation);
+        await using CoordinationClient client = await StartAsync(own.ConnectionString);
         string first = Assert.Single(Files);
 
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                if (File.Exists(first))
-                    server.Advance(TimeSpan.FromSeconds(1));
-                return Files is [var only] && only != first;
-            },
-            () => string.Join(' ', Files));
+        await own.ExpireSessionAsync(client.Session.Id, Cancellation);
+
+        await Eventually.HoldsAsync(() => Files is [var only] && only != first, () => string.Join(' ', Files));
     }
 
     [Theory]
