@@ -14,7 +14,8 @@ namespace Coordination.Proof.Tests;
 [Collection(nameof(Exclusive))]
 public sealed class RestartedHolderTests : IAsyncDisposable
 {
-    private static readonly ServerProcessOptions LongSessions = new() { TickTime = 180_000 };
+    private static readonly ServerProcessOptions LongSessions =
+        new() { Configuration = new Dictionary<string, string> { ["maxSessionTimeout"] = "3600000" } };
 
     private readonly TempDirectory _directory = new();
     private readonly EventRecorder _recorder = new();
