@@ -136,6 +136,9 @@ public sealed class CoordinationOptions
     /// <summary>Whether an embedded server has replaced a configured connection string.</summary>
     internal bool WasRedirected { get; set; }
 
+    /// <summary>Whether servers are tried in the order of the connection string.</summary>
+    internal bool KeepsServerOrder { get; set; }
+
     /// <summary>Returns a copy, so that later changes to the options do not affect a running client.</summary>
     internal CoordinationOptions Clone()
     {
@@ -154,6 +157,7 @@ public sealed class CoordinationOptions
             WaitForConnectionAtStart = WaitForConnectionAtStart,
             AllowReadOnly = AllowReadOnly,
             PreferLocalServer = PreferLocalServer,
+            KeepsServerOrder = KeepsServerOrder,
             FollowEnsemble = FollowEnsemble,
             DefaultAccess = DefaultAccess,
             SharedServicesPath = SharedServicesPath,

@@ -85,7 +85,8 @@ internal sealed class ClientLifetime(
             connectionString = Endpoint.ConnectionString;
         }
 
-        ServerList servers = ServerList.Parse(connectionString, Random.Shared, options.PreferLocalServer, options.AllowUnusualChroot);
+        Random? order = options.KeepsServerOrder ? null : Random.Shared;
+        ServerList servers = ServerList.Parse(connectionString, order, options.PreferLocalServer, options.AllowUnusualChroot);
         Endpoint?.Attach(client);
         loop.Start(servers);
         return CreateComponents(servers.Chroot);

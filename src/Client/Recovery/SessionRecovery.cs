@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
@@ -165,10 +166,15 @@ internal sealed class SessionRecovery
     {
         CoordinationOptions options = _options.Clone();
         options.RecoveryDirectory = null;
-        options.AllowReadOnly = options.FollowEnsemble = false;
+        options.AllowReadOnly = options.FollowEnsemble = options.PreferLocalServer = false;
         options.DisableMetrics = options.DisableTracing = true;
         if (options.ConnectionString.Length == 0)
             options.ConnectionString = _services.Endpoint!.ConnectionString;
+
+        // Start with the member that has just answered, because another one may be silent.
+        options.KeepsServerOrder = true;
+        if (_loop.Publisher.Session is { Host: { } host, Server: IPEndPoint server })
+            options.ConnectionString = $"{new ServerAddress(host, server.Port)},{options.ConnectionString}";
 
         await using var client = new CoordinationClient(
             options, new() { Resume = ticket, ConfigureTls = _services.ConfigureTls, Resolver = _services.Resolver, Time = _loop.Time });

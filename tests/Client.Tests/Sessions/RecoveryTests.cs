@@ -137,6 +137,22 @@ public sealed class RecoveryTests(EmbeddedServerFixture server) : IClassFixture<
     }
 
     [Fact]
+    public async Task Recovery_uses_the_server_that_has_just_answered()
+    {
+        await using var first = FaultProxy.Start(server.ConnectionString);
+        await using var second = FaultProxy.Start(server.ConnectionString);
+        string servers = $"{first.ConnectionString},{second.ConnectionString}";
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(number => CrashAsync(_node + number, servers)));
+        await using CoordinationClient client = TestClient.From(
+            new() { ConnectionString = servers, RecoveryDirectory = _directory.Path }, pauses: new ObservedTimeProvider());
+
+        await client.ConnectAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
+
+        Assert.Null(await client.ExistsAsync(_node + 0, Cancellation));
+        Assert.Equal(0, Math.Min(first.AcceptedConnections, second.AcceptedConnections));
+    }
+
+    [Fact]
     public async Task A_host_that_makes_no_call_recovers_when_an_outage_ends()
     {
         await using var proxy = FaultProxy.Start(server.ConnectionString);

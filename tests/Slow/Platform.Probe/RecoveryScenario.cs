@@ -14,6 +14,7 @@ internal static class RecoveryScenario
     {
         string recovery = Path.Combine(directory, "recovery");
         ServiceCollection services = new();
+        services.AddLogging();
         services.AddEmbeddedCoordinationServer(
             options => (options.DataDirectory, options.MaxSessionTimeout) = (Path.Combine(directory, "data"), SessionTimeout));
         services.AddCoordination(options => (options.RecoveryDirectory, options.SessionTimeout) = (recovery, SessionTimeout));
