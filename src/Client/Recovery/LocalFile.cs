@@ -13,6 +13,8 @@ internal static partial class LocalFile
     private const int EmptyPath = 0x1000;
     private const uint HasInode = 0x100;
     private const uint HasBirthTime = 0x800;
+    private const int FileIdInfo = 18;
+    private const int FileIdInfoSize = 24;
     private const int TimeOfDayInformation = 3;
 
     // ERROR_SHARING_VIOLATION on Windows, and EWOULDBLOCK elsewhere.
@@ -65,15 +67,15 @@ internal static partial class LocalFile
             throw new IOException("File locks do not work there. Choose a local directory, and do not set DOTNET_SYSTEM_IO_DISABLEFILELOCKING.");
     }
 
-    /// <summary>Returns the file's device, number and creation time. A copy differs in at least one of them.</summary>
+    /// <summary>Returns the file's device and number, which a copy does not share. Unix reuses numbers, so the birth time is added there.</summary>
     public static byte[] IdentityOf(SafeFileHandle file)
     {
         Span<byte> status = stackalloc byte[256];
         status.Clear();
         if (OperatingSystem.IsWindows())
         {
-            Require(GetFileInformationByHandle(file, status) != 0);
-            return [.. status[28..32], .. status[44..52], .. status[4..12]];
+            Require(GetFileInformationByHandleEx(file, FileIdInfo, status, FileIdInfoSize) != 0);
+            return [.. status[..FileIdInfoSize]];
         }
 
         if (OperatingSystem.IsMacOS())
@@ -132,7 +134,7 @@ internal static partial class LocalFile
     private static partial int Sysctl(string name, Span<byte> value, ref nint length, nint newValue, nint newLength);
 
     [LibraryImport("kernel32", SetLastError = true)]
-    private static partial int GetFileInformationByHandle(SafeFileHandle file, Span<byte> information);
+    private static partial int GetFileInformationByHandleEx(SafeFileHandle file, int kind, Span<byte> information, int length);
 
     [LibraryImport("ntdll")]
     private static partial int NtQuerySystemInformation(int kind, Span<byte> information, int length, out int written);
