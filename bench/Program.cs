@@ -8,11 +8,16 @@ using Coordination.Bench.Clients;
 using Coordination.Bench.Dashboard;
 using Coordination.Bench.Ensembles;
 using Coordination.Bench.Etcd;
+using Coordination.Bench.Failures;
 using Coordination.Bench.Hosts;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
 using Coordination.Bench.Tls;
+
+// The application's startup time is measured, so it does not build the commands.
+if (args is [SdkApplication.Verb, .. var settings])
+    return await SdkApplication.RunAsync(settings);
 
 var fsync = new Argument<bool>("fsync") { Description = "Whether writes are logged and fsynced." };
 var port = new Argument<int>("port");
@@ -29,6 +34,7 @@ stubServer.SetAction(arguments =>
 
 var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks page explains the method.")
 {
+    FailuresCommand.Create(),
     TlsCommand.Create(),
     StandaloneCommand.Create(),
     EnsembleCommand.Create(),

@@ -41,11 +41,13 @@ internal sealed class InitEnsemble : IDisposable
     /// <summary>The application's certificate and the members' authority, or null without TLS.</summary>
     public SslClientAuthenticationOptions? Tls { get; }
 
+    public string ConnectionString => string.Join(',', Servers.Select(static server => server.EndPoint));
+
     public LoadTarget Target => new([.. Servers.Select(static server => server.EndPoint)], [.. Servers.Select(static server => server.Id)]);
 
-    private string AuthoritiesFile => Path.Combine(Folder, "app", "ca.pem");
+    public string AuthoritiesFile => Path.Combine(Folder, "app", "ca.pem");
 
-    private string CertificateFile => Path.Combine(Folder, "app", "app.pem");
+    public string CertificateFile => Path.Combine(Folder, "app", "app.pem");
 
     /// <summary>Starts Coordination members, without waiting for them.</summary>
     public static InitEnsemble Coordination(bool usesTls, params string[] settings) =>

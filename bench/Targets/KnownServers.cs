@@ -8,7 +8,7 @@ internal static class KnownServers
     private const string ApacheJar = "/usr/share/java/zookeeper.jar";
 
     // Apache ZooKeeper needs Netty jars for TLS that its own jar's manifest does not list.
-    private const string ApacheClassPath = ApacheJar + ":/usr/share/java/netty-codec.jar:/usr/share/java/netty-all.jar";
+    public const string ApacheClassPath = ApacheJar + ":/usr/share/java/netty-codec.jar:/usr/share/java/netty-all.jar";
 
     // The path of the published server. If the environment variable supplies one, the benchmark does not publish its own.
     private static string? _published =

@@ -37,6 +37,8 @@ internal sealed class ServerProcess : IDisposable
 
     public int Id => _process.Id;
 
+    public bool HasExited => _process.HasExited;
+
     /// <summary>The directory of the server's snapshots and logs.</summary>
     public string DataFiles => Path.Combine(_directory, "data", "version-2");
 
@@ -119,9 +121,8 @@ internal sealed class ServerProcess : IDisposable
 
     private void Stop(TimeSpan timeout)
     {
-        if (_process.HasExited)
-            return;
-        _ = Libc.Kill(_process.Id, SignalTerminate);
+        if (!_process.HasExited)
+            _ = Libc.Kill(_process.Id, SignalTerminate);
         if (!_process.WaitForExit(timeout))
             _process.Kill();
         _process.WaitForExit();

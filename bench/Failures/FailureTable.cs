@@ -1,0 +1,30 @@
+using Coordination.Bench.Reporting;
+
+namespace Coordination.Bench.Failures;
+
+/// <summary>One kind of failure: its selected rows, their results, and whether they meet the target.</summary>
+internal abstract class FailureTable(string name, string[] only, string title, params string[] columns)
+{
+    public string Name => name;
+
+    public Table Results { get; } = new(title, [.. columns, Table.MetColumn]);
+
+    public bool HasRows { get; private set; }
+
+    public bool IsMet { get; private set; } = true;
+
+    public abstract Task MeasureAsync(Deployment coordination, Deployment apache);
+
+    protected bool IsChosen(string row) =>
+        only.Length == 0 || only.Any(word => $"{name}/{row}".Contains(word, StringComparison.OrdinalIgnoreCase));
+
+    protected bool IsChosen(Deployment deployment, string row) => IsChosen($"{(deployment.IsApache ? "apache" : "coordination")}/{row}");
+
+    /// <param name="isMet">Null if the row has no target.</param>
+    protected void Add(bool? isMet, params string[] cells)
+    {
+        Results.Add([.. cells, isMet switch { true => "yes", false => "NO", null => "" }]);
+        HasRows = true;
+        IsMet &= isMet != false;
+    }
+}
