@@ -116,6 +116,7 @@ clients() {
     bench locks --runs 5 --markdown
     bench locks costs --rows 1 3 --markdown
     bench backup --markdown
+    bench failures --markdown
 }
 
 [ $# -gt 0 ] || set -- standalone ensemble clients
