@@ -137,6 +137,7 @@ internal sealed class SlowDiskRedirect(ReplicaContext context, AppliedState appl
     private void ForgetOld<TKey>(Dictionary<TKey, long> times, Predicate<TKey> isKept)
         where TKey : notnull
     {
+        // The order does not matter, because each entry is judged alone.
         foreach ((TKey client, long time) in times)
         {
             if (context.Now - time > RetentionTime && !isKept(client))

@@ -73,7 +73,7 @@ public sealed class PeerCheckEnsembleTests
         Volatile.Write(ref target, PortOf(changed, 2));
 
         string diag = await ensemble.WaitAsync(3, "peer.1\tfailed");
-        Assert.Contains(cause, diag, StringComparison.Ordinal);
+        Assert.True(diag.Contains(cause, StringComparison.Ordinal), diag);
         Assert.Contains($"{port} port at {proxy.ConnectionString}", diag, StringComparison.Ordinal);
         Assert.DoesNotContain("not_ready", diag, StringComparison.Ordinal);
         Volatile.Write(ref target, PortOf(ensemble, 1));
