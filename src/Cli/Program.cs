@@ -8,6 +8,8 @@ internal static class Program
     {
         using var terminal = new ProcessTerminal();
         HomeDirectory.SetIfUnknown();
-        return await Tool.RunAsync(args, terminal, CancellationToken.None);
+        int code = await Tool.RunAsync(args, terminal, CancellationToken.None);
+        AdminHttp.Keys.Release();
+        return code;
     }
 }

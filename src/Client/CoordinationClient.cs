@@ -43,7 +43,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _lifetime = new(this, _options, _loop, access, _metrics, _log) { Endpoint = endpoint };
         _metrics.Show(_loop);
         CoordinationDiagnostics.SetLogger(this, _log);
-        _loop.Renewal?.Problem = new(this);
+        _loop.Renewal?.ReportTo(this);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
         _probe = new(this, () => endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
@@ -187,7 +187,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         if (_lifetime.Parts is { } parts)
             await parts.Sweeper.SweepBeforeCloseAsync();
         Dispose();
-        await _loop.Ended;
+        await ReleaseKeysAtEndAsync();
         if (_recovery is not null)
             await _recovery.FinishAsync();
         await _log.WrittenAsync();
@@ -202,6 +202,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
         SharedServices?.View._lifetime.TryClose();
         _loop.BeginClose();
         _metrics.Dispose();
+        if (_loop.Tls is not null)
+            _ = ReleaseKeysAtEndAsync();
     }
 
     /// <summary>
@@ -215,6 +217,13 @@ public sealed partial class CoordinationClient : ICoordinationClient
         return await (_retry is null
             ? call(parts, arguments, cancellationToken)
             : _retry.RunAsync(call, parts, arguments, cancellationToken));
+    }
+
+    private async Task ReleaseKeysAtEndAsync()
+    {
+        await LeaveContext.Now();
+        await _loop.Ended;
+        _loop.Tls?.Certificate?.Keys.Release();
     }
 
     private SessionTicket? Export(SessionTicket? ticket) => ticket is null || _recovery is null ? ticket : _recovery.Export(ticket);

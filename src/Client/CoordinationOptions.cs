@@ -136,6 +136,9 @@ public sealed class CoordinationOptions
     /// <summary>Whether an embedded server has replaced a configured connection string.</summary>
     internal bool WasRedirected { get; set; }
 
+    /// <summary>The settings directory that the configuration names, or null.</summary>
+    internal SettingsDirectory? Folder { get; set; }
+
     /// <summary>Whether servers are tried in the order of the connection string.</summary>
     internal bool KeepsServerOrder { get; set; }
 

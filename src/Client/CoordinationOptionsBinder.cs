@@ -48,6 +48,7 @@ internal static class CoordinationOptionsBinder
             Text with { Expected = $"one string, for example \"{ConnectionStringParser.Example}\"" },
         [nameof(CoordinationOptions.SharedServicesPath)] = Text with { Expected = "one string, for example \"/apps/:services\"" },
         [nameof(CoordinationOptions.RecoveryDirectory)] = Text with { Expected = "one string, for example \"/run/orders\"" },
+        [SettingsDirectory.Key] = Text with { Expected = "one string, for example \"/run/secrets/orders\"" },
         [nameof(CoordinationOptions.SessionTimeout)] = Duration,
         [nameof(CoordinationOptions.ConnectTimeout)] = Duration,
         [nameof(CoordinationOptions.OperationTimeout)] = Duration,
@@ -79,10 +80,11 @@ internal static class CoordinationOptionsBinder
 
     /// <summary>Binds a section. A null or empty value leaves its option unchanged, and keys that are not options are ignored.</summary>
     /// <param name="options">The options to set.</param>
+    /// <param name="skips">Selects keys, relative to the section, that are not bound.</param>
     /// <exception cref="OptionsValidationException">
     /// A value has the wrong form. The message never repeats a value, which may be secret.
     /// </exception>
-    public static void Bind(IConfigurationSection section, CoordinationOptions options)
+    public static void Bind(IConfigurationSection section, CoordinationOptions options, Func<string, bool>? skips = null)
     {
         string[] failures =
         [
@@ -95,7 +97,7 @@ internal static class CoordinationOptionsBinder
             throw new OptionsValidationException(section.Path, typeof(CoordinationOptions), failures);
 
         IEnumerable<KeyValuePair<string, string?>> values =
-            section.AsEnumerable(makePathsRelative: true).Where(static pair => !IsEmpty(pair.Value));
+            section.AsEnumerable(makePathsRelative: true).Where(pair => !IsEmpty(pair.Value) && skips?.Invoke(pair.Key) != true);
         IConfigurationRoot copy = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         if (copy[MechanismKey] is { } mechanism)
             copy[MechanismKey] = MechanismOf(mechanism).ToString();

@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Client;
 
 /// <summary>Validates client options, individually and in combination.</summary>
@@ -11,6 +13,41 @@ internal static class CoordinationOptionsRules
 
     /// <summary>Returns one sentence for each invalid option.</summary>
     public static IEnumerable<string> Violations(CoordinationOptions options)
+    {
+        // The other rules quote values, so they run only if no value is a file's content.
+        string[] pasted = [.. OptionsWithContent(options).Select(static name => $"{name} {PastedContent.Refusal}.")];
+        return pasted.Length > 0 ? pasted : InvalidValues(options);
+    }
+
+    public static string? FirstViolation(CoordinationOptions options) => Violations(options).FirstOrDefault();
+
+    private static IEnumerable<string> OptionsWithContent(CoordinationOptions options)
+    {
+        (string Name, string? Value)[] paths =
+        [
+            ("Tls.CertificateFile", options.Tls.CertificateFile), ("Tls.KeyFile", options.Tls.KeyFile),
+            ("Tls.AuthoritiesFile", options.Tls.AuthoritiesFile), (nameof(options.RecoveryDirectory), options.RecoveryDirectory),
+        ];
+        (string Name, string? Value)[] texts =
+        [
+            (nameof(options.ConnectionString), options.ConnectionString), (nameof(options.SharedServicesPath), options.SharedServicesPath),
+            ("Tls.ServerName", options.Tls.ServerName), ("Sasl.UserName", options.Sasl.UserName),
+            ("Sasl.ServiceName", options.Sasl.ServiceName), ("Sasl.ServerName", options.Sasl.ServerName),
+        ];
+        foreach ((string name, string? value) in paths)
+        {
+            if (PastedContent.IsContentInsteadOfPath(value))
+                yield return name;
+        }
+
+        foreach ((string name, string? value) in texts)
+        {
+            if (PastedContent.IsContent(value))
+                yield return name;
+        }
+    }
+
+    private static IEnumerable<string> InvalidValues(CoordinationOptions options)
     {
         if (options.ConnectionString.Length > 0 && ParseError(options) is { } error)
             yield return $"{nameof(options.ConnectionString)}: {error}";
@@ -43,7 +80,7 @@ internal static class CoordinationOptionsRules
             yield return "Tls.KeyFile is set without a certificate. Set Tls.CertificateFile, for example to 'client.pem'.";
         if (!Enum.IsDefined(options.DefaultAccess))
             yield return $"{nameof(options.DefaultAccess)} must be Everyone, Creator or CreatorAndReaders, but is {options.DefaultAccess}.";
-        if (options.SharedServicesPath is { } shared && Protocol.ZnodePath.Violation(shared) is { } reason)
+        if (options.SharedServicesPath is { } shared && ZnodePath.Violation(shared) is { } reason)
             yield return $"{nameof(options.SharedServicesPath)} '{shared}' is not a valid znode path: {reason}.";
         foreach (string violation in options.Sasl.Violations())
             yield return violation;
@@ -53,8 +90,6 @@ internal static class CoordinationOptionsRules
                 yield return $"{nameof(options.Credentials)}: {violation}";
         }
     }
-
-    public static string? FirstViolation(CoordinationOptions options) => Violations(options).FirstOrDefault();
 
     private static string? ParseError(CoordinationOptions options)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Security;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Security.Cryptography;
@@ -18,11 +19,14 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
 
     private readonly TempDirectory _files = new();
     private readonly TestAuthority _authority = new();
+    private readonly TestAuthority _newAuthority = new("CN=New Root");
+    private readonly ConcurrentQueue<X509Certificate2> _loaded = new();
     private readonly FakeLogger _log = new();
     private readonly ConcurrentQueue<SessionState> _states = new();
     private EmbeddedServer _server = null!;
     private EmbeddedLink _link = null!;
     private volatile string? _presented;
+    private volatile SslStreamCertificateContext? _newServerCertificate;
     private Action? _onHandshake;
 
     private string Pem => _files.Combine("orders.pem");
@@ -40,6 +44,8 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
                 options.Tls.OnClientPort = true;
                 options.Tls.Certificate = _authority.Issue("CN=localhost", use: TestAuthority.ServerUse);
                 options.Tls.TrustedRoots.Add(_authority.Root);
+                options.Tls.TrustedRoots.Add(_newAuthority.Root);
+                options.Tls.ConfigureHandshake = tls => tls.ServerCertificateContext = _newServerCertificate ?? tls.ServerCertificateContext;
             },
         });
         _link = _server.OpenLink();
@@ -51,6 +57,7 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         await _link.DisposeAsync();
         await _server.DisposeAsync();
         _authority.Dispose();
+        _newAuthority.Dispose();
         _files.Dispose();
     }
 
@@ -134,14 +141,53 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_certificate_for_another_identity_does_not_replace_a_working_connection()
+    public async Task A_certificate_for_another_identity_is_not_used_even_after_a_reconnect()
     {
         await using CoordinationClient client = await ConnectAsync();
 
         Write(Pem, subject: "CN=billing");
 
         await LoggedAsync("CN=billing");
+        await _link.CutAsync();
+        await LoggedAsync("resumed session");
         Assert.Contains(new("x509", "CN=orders"), await client.WhoAmIAsync());
+    }
+
+    [Fact]
+    public async Task The_certificate_in_use_degrades_health_near_its_expiry_until_it_is_replaced()
+    {
+        var calendar = new Calendar { Ahead = TimeSpan.FromDays(7) };
+        await using CoordinationClient client = await ConnectAsync(calendar: calendar);
+        await client.ExistsAsync("/");
+        Assert.Empty(HealthProblem.Of(client));
+
+        foreach ((int days, string state) in ((int, string)[])[(9, "expires soon"), (11, "has expired")])
+        {
+            calendar.Ahead = TimeSpan.FromDays(days);
+            await LoggedAsync(state);
+            Assert.Contains(state, Assert.Single(HealthProblem.Of(client)), StringComparison.Ordinal);
+        }
+
+        Write(Pem, until: 25);
+        await Eventually.HoldsAsync(() => HealthProblem.Of(client).Length == 0, () => "The client is still degraded.");
+        Assert.Equal([70, 71], _log.Collector.GetSnapshot().Select(static record => record.Id.Id).Where(static id => id >= 70));
+    }
+
+    [Fact]
+    public async Task A_running_client_moves_to_a_new_authority_and_disposes_its_keys_at_the_end()
+    {
+        await using CoordinationClient client = await ConnectAsync();
+        long session = client.Session.Id;
+        using X509Certificate2 server = _newAuthority.Issue("CN=localhost", use: TestAuthority.ServerUse);
+        _newServerCertificate = SslStreamCertificateContext.Create(server, null, offline: true);
+
+        await File.AppendAllTextAsync(_files.Combine("ca.pem"), "\n" + _newAuthority.Root.ExportCertificatePem());
+        string renewed = Write(Pem, _newAuthority);
+
+        await LoggedAsync(Switched);
+        Assert.Equal((session, renewed), (client.Session.Id, _presented));
+        await client.DisposeAsync();
+        Assert.All(_loaded, static certificate => Assert.Equal(IntPtr.Zero, certificate.Handle));
     }
 
     [Fact]
@@ -191,7 +237,7 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         Assert.Null(await other.ExistsAsync("/here"));
     }
 
-    private async Task<CoordinationClient> ConnectAsync(string? file = null, bool usesSasl = false)
+    private async Task<CoordinationClient> ConnectAsync(string? file = null, bool usesSasl = false, TimeProvider? calendar = null)
     {
         CoordinationClient client = TestClient.From(
             new()
@@ -206,9 +252,11 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
                 ConfigureTls = tls =>
                 {
                     _presented = tls.ClientCertificateContext!.TargetCertificate.Thumbprint;
+                    _loaded.Enqueue(tls.ClientCertificateContext.TargetCertificate);
                     _onHandshake?.Invoke();
                 },
-            });
+            },
+            pauses: calendar);
         await client.ConnectAsync().AsTask().WaitAsync(Hang.Limit);
         _ = client.SessionChanges.Subscribe(change => _states.Enqueue(change.State));
         return client;
@@ -224,4 +272,12 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
     private Task LoggedAsync(string text) => Eventually.HoldsAsync(
         () => _log.Collector.GetSnapshot().Any(record => record.Message.Contains(text, StringComparison.Ordinal)),
         () => string.Join('\n', _log.Collector.GetSnapshot()));
+
+    /// <summary>Real timers, with a date in the future.</summary>
+    private sealed class Calendar : TimeProvider
+    {
+        public TimeSpan Ahead { get; set; }
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Protocol;
 
 namespace Coordination.Cli;
 
@@ -47,6 +48,8 @@ internal class Terminal
     {
         if (string.IsNullOrWhiteSpace(file) || file.Contains('\0'))
             throw CliException.Usage("The file name is empty or invalid.");
+        if (PastedContent.IsContentInsteadOfPath(file))
+            throw CliException.Usage($"A file name {PastedContent.Refusal}.");
         return file is ['~', '/' or '\\', .. var rest] && (Variable("HOME") ?? Variable("USERPROFILE")) is { } home
             ? Path.GetFullPath(rest, home)
             : Path.GetFullPath(file, WorkingDirectory);

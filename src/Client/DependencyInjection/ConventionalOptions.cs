@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Client;
@@ -25,7 +26,7 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
         if (services.GetService<IConfiguration>() is not { } configuration)
             return;
 
-        Bind(configuration.GetSection(Name), configuration, options);
+        Bind(configuration.GetSection(Name), configuration, services.GetService<IHostEnvironment>(), options);
         options.ConnectionString = SettingSources.Latest(configuration, EntryKey, SectionKey) ?? options.ConnectionString;
 
         if (CoordinationBuilder.EndpointOf(services, key: null) is null)
@@ -39,10 +40,11 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
         options.FollowEnsemble = false;
     }
 
-    /// <summary>Binds a section of the host's configuration, and locates the TLS files that it names.</summary>
-    public static void Bind(IConfigurationSection section, IConfiguration? configuration, CoordinationOptions options)
+    /// <summary>Binds a section of the host's configuration and its settings directory, and locates the TLS files that it names.</summary>
+    public static void Bind(IConfigurationSection section, IConfiguration? configuration, IHostEnvironment? environment, CoordinationOptions options)
     {
-        CoordinationOptionsBinder.Bind(section, options);
+        SettingsDirectoryRules.Bind(section, environment, options);
+        CoordinationOptionsBinder.Bind(section, options, key => SettingsDirectoryRules.Overrides(options.Folder, section, key, configuration));
         TlsFileLocator.SearchBesideSettings(options.Tls, configuration, section.Path);
     }
 

@@ -69,7 +69,8 @@ public static class CoordinationHostingExtensions
         settings.ConnectionString = SettingSources.Latest(
             builder.Configuration, [$"ConnectionStrings:{name}", .. sections.Select(static each => $"{each.Path}:ConnectionString")]);
         configure?.Invoke(settings);
-        if (string.IsNullOrEmpty(settings.ConnectionString) && BuildTool.Current is null)
+        bool hasFolder = SettingsDirectoryRules.IsSet(section) || SettingsDirectoryRules.IsSet(builder.Configuration.GetSection(ConventionalOptions.Name));
+        if (string.IsNullOrEmpty(settings.ConnectionString) && !hasFolder && BuildTool.Current is null)
         {
             throw new InvalidOperationException(
                 $"The connection string '{name}' is not configured. Set ConnectionStrings:{name} or Coordination:{name}:ConnectionString.");
@@ -78,8 +79,8 @@ public static class CoordinationHostingExtensions
         ICoordinationBuilder client = register(builder.Services, name, options =>
         {
             foreach (IConfigurationSection each in Enumerable.Reverse(sections))
-                ConventionalOptions.Bind(each, builder.Configuration, options);
-            options.ConnectionString = settings.ConnectionString ?? "";
+                ConventionalOptions.Bind(each, builder.Configuration, builder.Environment, options);
+            options.ConnectionString = settings.ConnectionString ?? options.Folder?.Address ?? "";
             options.DisableTracing = settings.DisableTracing;
             options.DisableMetrics = settings.DisableMetrics;
         });

@@ -13,6 +13,9 @@ internal sealed class CoordinationOptionsValidator(string optionsName, IServiceP
             return ValidateOptionsResult.Skip;
 
         List<string> violations = [.. CoordinationOptionsRules.Violations(options)];
+        bool needsFolder = options.ConnectionString.Length > 0 && BuildTool.Current is null;
+        if (needsFolder && options.Folder?.Violation(options.Tls) is { } unreadable)
+            violations.Add(unreadable);
         if (options.ConnectionString.Length == 0 && CoordinationBuilder.EndpointOf(services, key) is null && BuildTool.Current is null)
             violations.Add(
                 $"{nameof(options.ConnectionString)} is empty and no embedded server is registered. "

@@ -18,6 +18,7 @@ public static class CoordinationServiceCollectionExtensions
     /// Options are bound from the <c>Coordination</c> section. Of <c>ConnectionStrings:Coordination</c> and the section's connection string,
     /// the one from the later configuration source is used. If an in-process server is registered as <see cref="ICoordinationEndpoint"/>,
     /// the client connects to it and ignores the settings that are meant for the configured servers.
+    /// <c>Coordination:SettingsDirectory</c> names a folder from <c>coordination app add</c>, whose settings override those of settings files.
     /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <returns>A builder for adding recipes, health checks and callbacks to the client.</returns>
@@ -91,11 +92,12 @@ public static class CoordinationServiceCollectionExtensions
         options.Configure<IServiceProvider>((o, services) =>
         {
             IConfiguration? host = services.GetService<IConfiguration>();
-            ConventionalOptions.Bind(section, host, o);
+            ConventionalOptions.Bind(section, host, services.GetService<IHostEnvironment>(), o);
 
             // The section can belong to another configuration than the host's, and code can have set the address already.
-            if (isConventional && host is not null && o.ConnectionString == (host[ConventionalOptions.SectionKey] ?? ""))
-                o.ConnectionString = SettingSources.Latest(host, ConventionalOptions.SectionKey, ConventionalOptions.EntryKey) ?? "";
+            bool isAsBound = o.ConnectionString == (host?[ConventionalOptions.SectionKey] ?? "") || o.ConnectionString == o.Folder?.Address;
+            if (isConventional && host is not null && isAsBound)
+                o.ConnectionString = SettingSources.Latest(host, ConventionalOptions.SectionKey, ConventionalOptions.EntryKey) ?? o.ConnectionString;
         });
         options.Services.AddSingleton<IOptionsChangeTokenSource<CoordinationOptions>>(
             new ConfigurationChangeTokenSource<CoordinationOptions>(options.Name, section));
@@ -113,6 +115,8 @@ public static class CoordinationServiceCollectionExtensions
             return builder;
 
         services.AddSingleton(builder);
+        SettingsDirectoryRules.AddTo(builder);
+        options.PostConfigure<IServiceProvider>(SettingsDirectoryRules.ChooseAddress);
         options.PostConfigure<IServiceProvider>((o, s) => new EmbeddedServerRules(s, builder).Apply(o));
         options.PostConfigure<IServiceProvider>(static (o, s) => TlsFileLocator.SearchContentRoot(o.Tls, s));
         options.ValidateOnStart();

@@ -19,7 +19,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
         // The application itself may be running with the server's port and data. The host validates these options before it starts the server.
         if (BuildTool.Current is not null)
             _server?.Isolate();
-        if (options.ConnectionString.Length > 0 && !Replaces(options.ConnectionString))
+        if (options.ConnectionString.Length > 0 && !Replaces(options.ConnectionString, options.Folder))
             return;
 
         options.WasRedirected = HasAddress(options);
@@ -73,13 +73,14 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
             Logger.EnsembleReplaced(host.EnvironmentName);
     }
 
-    private bool Replaces(string connectionString)
+    private bool Replaces(string connectionString, SettingsDirectory? folder)
     {
         if (_server is null || IsServerForAnotherClient())
             return false;
 
         // Compare values, because the application can read the setting itself and pass it to any overload.
-        bool isConfigured = services.GetService<IConfiguration>()?.AsEnumerable().Any(setting => setting.Value == connectionString) == true;
+        bool isConfigured = connectionString == folder?.Address
+            || services.GetService<IConfiguration>()?.AsEnumerable().Any(setting => setting.Value == connectionString) == true;
 
         // A deployed application can keep its embedded server as a fallback for development. Using it would give each instance its own locks.
         bool mayBeDeployed = _server.IsPerHost && services.GetService<IHostEnvironment>()?.IsDevelopment() != true;

@@ -18,11 +18,17 @@ internal static class SettingSources
     /// <summary>Returns the folder of the settings file that supplied a key, or null if another kind of source did.</summary>
     public static string? FolderOf(IConfiguration? configuration, string key)
     {
-        IConfigurationProvider? supplier = ProvidersOf(configuration).LastOrDefault(provider => provider.TryGet(key, out _));
-        return supplier is FileConfigurationProvider { Source: { FileProvider: { } files, Path: { } path } }
+        return SupplierOf(configuration, key) is FileConfigurationProvider { Source: { FileProvider: { } files, Path: { } path } }
             ? Path.GetDirectoryName(files.GetFileInfo(path).PhysicalPath)
             : null;
     }
+
+    /// <summary>Whether a key is known to come from a source such as a variable, the command line, a secret store or code.</summary>
+    public static bool IsFromOtherThanFile(IConfiguration? configuration, string key) =>
+        SupplierOf(configuration, key) is not (null or FileConfigurationProvider or StreamConfigurationProvider);
+
+    private static IConfigurationProvider? SupplierOf(IConfiguration? configuration, string key) =>
+        ProvidersOf(configuration).LastOrDefault(provider => provider.TryGet(key, out _));
 
     private static IEnumerable<IConfigurationProvider> ProvidersOf(IConfiguration? configuration) =>
         (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider =>

@@ -81,6 +81,12 @@ internal static partial class Log
     [LoggerMessage(18, LogLevel.Warning, "Cannot use the changed certificate file {File}, so the client keeps its current certificate. {Reason}")]
     public static partial void CertificateUnusable(this ILogger logger, string file, string reason);
 
+    [LoggerMessage(70, LogLevel.Warning, "The client certificate ({Certificate}) expires soon. Renew it, and replace {File}")]
+    public static partial void CertificateExpiring(this ILogger logger, string certificate, string file);
+
+    [LoggerMessage(71, LogLevel.Error, "The client certificate ({Certificate}) has expired, so the client cannot reconnect. Renew it, and replace {File}")]
+    public static partial void CertificateExpired(this ILogger logger, string certificate, string file);
+
     [LoggerMessage(
         19,
         LogLevel.Warning,

@@ -33,6 +33,9 @@ internal sealed class Acquisition : IDisposable
     /// <summary>Whether the span still needs a link to the holder's trace.</summary>
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 
+    // An election reports its own failures, and recovers as a follower without acquiring anything.
+    private LockDenials? Denials => _recipe == RecipeNames.Latch ? null : ClientState.Of(_context.Client).LockDenials;
+
     public static Acquisition Begin(RecipeContext context, string recipe, ZnodePath path) => new(context, recipe, path);
 
     /// <summary>Records the identity and trace of the holder that the caller waits for.</summary>
@@ -49,13 +52,27 @@ internal sealed class Acquisition : IDisposable
             Activity?.AddLink(new(trace));
     }
 
-    /// <summary>Records the outcome and returns <paramref name="hold"/>, which is null if the acquisition failed.</summary>
-    public THold? Ended<THold>(THold? hold)
+    /// <summary>Awaits the attempt and records its outcome. The result is null after a timeout.</summary>
+    public async ValueTask<THold?> RecordAsync<THold>(Task<THold?> attempt)
         where THold : class
     {
-        _acquired = hold is not null;
-        return hold;
+        try
+        {
+            THold? hold = await attempt;
+            _acquired = hold is not null;
+            if (_acquired)
+                Denials?.Clear();
+            return hold;
+        }
+        catch (CoordinationException e)
+        {
+            Failed(e);
+            throw;
+        }
     }
+
+    /// <summary>Shows a failure in the client's health check if the servers denied the lock.</summary>
+    public void Failed(Exception failure) => Denials?.Failed(_context, failure);
 
     /// <inheritdoc/>
     public void Dispose()

@@ -40,7 +40,7 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
         cancellationToken.ThrowIfCancellationRequested();
         ZnodePath first = _requests[0].Queue.Path;
         using var acquisition = Acquisition.Begin(context, RecipeNames.CompositeLock, first);
-        return acquisition.Ended(await WaitLimit.RunAsync(
+        return await acquisition.RecordAsync(WaitLimit.RunAsync(
             context, first, timeout, (limit, token) => GatherAsync(acquisition, limit, token), cancellationToken));
     }
 

@@ -122,7 +122,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var acquisition = Acquisition.Begin(_context, RecipeNames.Semaphore, _path);
-        return acquisition.Ended(await WaitLimit.RunAsync(
+        return await acquisition.RecordAsync(WaitLimit.RunAsync(
             _context,
             _path,
             timeout,

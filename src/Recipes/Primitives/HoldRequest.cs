@@ -30,7 +30,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var acquisition = Acquisition.Begin(context, recipe, Queue.Path);
-        return acquisition.Ended(await WaitLimit.RunAsync(
+        return await acquisition.RecordAsync(WaitLimit.RunAsync(
             context,
             Queue.Path,
             timeout,
@@ -71,6 +71,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             catch (Exception e) when (hasQueued && !limit.HasElapsed && (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e)))
             {
                 // If an outage outlasts the session, the waiter loses its queue position but keeps waiting.
+                acquisition.Failed(e);
                 context.Logger.WaitInterrupted(Queue.Path, e);
                 await limit.PauseAsync(e, context.Time, cancellationToken);
                 continue;

@@ -17,6 +17,9 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
     {
         ImageEnvironment image = new(environment);
         file ??= image.FindFile();
+        if (PastedContent.IsContentInsteadOfPath(file))
+            throw new ServerConfigurationException($"The argument for the configuration file {PastedContent.Refusal}");
+
         bool usesImage = file is null && image.IsSet;
         CoordinationServerOptions options = file is null && !usesImage ? new() : CoordinationServerOptions.ForConfigurationFile();
         List<string> warnings = [];
@@ -89,6 +92,9 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         options.DataDirectory = "";
         List<PropertyEntry> members = [];
 
+        // Each line of a pasted private key is parsed as a key of its own.
+        bool hasPem = text.Contains("PRIVATE KEY-----", StringComparison.Ordinal);
+
         // As in Java, only the last line for each key counts, so an invalid value on an earlier line is not an error.
         foreach (PropertyEntry entry in EditedText.ParseProperties(text).AsEnumerable().Reverse().DistinctBy(static entry => entry.Key).Reverse())
         {
@@ -96,7 +102,7 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
             if (entry.Key != "version" && QuorumConfiguration.IsKey(entry.Key))
                 members.Add(entry);
             else if (!reader.Apply(entry.Key, entry.Value, where, lines[entry.Line - 1]))
-                report.Warn($"{where}: the key '{entry.Key}' is unknown and ignored{Suggestion(entry.Key)}");
+                report.Warn($"{where}: the key {(hasPem ? "on this line" : $"'{entry.Key}'")} is unknown and ignored{Suggestion(entry.Key)}");
         }
 
         return members;

@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Server;
 
 /// <summary>
@@ -5,4 +7,4 @@ namespace Coordination.Server;
 /// the allowed values.
 /// </summary>
 /// <param name="message">The error message.</param>
-public sealed class ServerConfigurationException(string message) : Exception(message);
+public sealed class ServerConfigurationException(string message) : Exception(PastedContent.Redact(message ?? ""));

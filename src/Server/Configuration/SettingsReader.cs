@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text.RegularExpressions;
+using Coordination.Protocol;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Configuration;
@@ -25,6 +26,13 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
             return true;
         if (ServerSettings.Find(key) is not { } setting)
             return ApplyUnsupported(ServerSettings.FindRefused(key), ServerSettings.FindIgnored(key), value, where, key);
+
+        // In a Windows path such as C:\new, the file format turns the backslash into a line break. PathValue corrects that.
+        if (setting.IsPasted(line is null ? value : value.ReplaceLineEndings("")))
+        {
+            report.Add($"{where}: {key} {PastedContent.Refusal}");
+            return true;
+        }
 
         if (corrects)
             value = PathValue.IsPath(setting) ? PathValue.Resolve(setting, value, line, where, report) : Correct(setting, value, where);

@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.Unicode;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
@@ -12,20 +10,7 @@ internal static class EditedText
 
     /// <summary>Decodes UTF-8, UTF-16 or UTF-32 text, and falls back to ISO 8859-1, Java's encoding for properties files.</summary>
     /// <returns>The text, with <c>\n</c> as its only line break.</returns>
-    public static string Decode(ReadOnlySpan<byte> bytes)
-    {
-        // Without a byte order mark, assume UTF-16 only if the first two characters look like it. Otherwise, an ASCII number whose second
-        // digit was damaged to a zero byte would be decoded as a valid one-digit number.
-        Encoding encoding = bytes switch
-        {
-            [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
-            [0xFF, 0xFE, ..] or [not 0, 0, not 0, 0, ..] => Encoding.Unicode,
-            [0xFE, 0xFF, ..] or [0, not 0, 0, not 0, ..] => Encoding.BigEndianUnicode,
-            _ => Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1,
-        };
-        return encoding.GetString(bytes).TrimStart('\ufeff').TrimEnd('\u001a')
-            .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-    }
+    public static string Decode(ReadOnlySpan<byte> bytes) => SettingsFile.Decode(bytes);
 
     /// <summary>Parses Java properties. It strips invisible characters from keys, and trailing comments from member lines.</summary>
     public static List<PropertyEntry> ParseProperties(string text) =>

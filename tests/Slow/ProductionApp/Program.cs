@@ -1,4 +1,4 @@
-// Uses every recipe. It takes its name from --name, and its connection from the files in its folder.
+// Uses every recipe. It takes its name from --name, and its connection from its settings directory or the files in its folder.
 using Coordination.Client;
 using Coordination.ProductionApp;
 using Coordination.Recipes;

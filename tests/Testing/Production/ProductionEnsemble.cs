@@ -94,12 +94,19 @@ public sealed class ProductionEnsemble : IAsyncDisposable
         return File.WriteAllTextAsync(Directory.Combine($"{name}/appsettings.json"), settings, CurrentTest.Cancellation);
     }
 
+    /// <summary>The settings directory of a deployed application.</summary>
+    public string SecretOf(string name) => Directory.Combine($"secrets/{name}");
+
+    /// <summary>Copies an application's current files to its settings directory, or to another folder.</summary>
+    public Task DeployAsync(string name, string? folder = null) => RunLineAsync($"cp ensemble/apps/{name}/* {folder ?? $"secrets/{name}"}/");
+
     /// <summary>Starts an instance in the application's folder, and waits until it is healthy.</summary>
     public async Task<ProductionApplication> StartApplicationAsync(string name, string? program = null, params string[] arguments)
     {
         const string Listening = "Now listening on: ";
+        ProcessOptions options = In(name, settings: System.IO.Directory.Exists(SecretOf(name)) ? SecretOf(name) : null);
         RunningProcess process = Own(RunningProcess.Start(
-            program ?? CurrentApplication, ["--name", name, "--environment", "Production", "--urls", "http://127.0.0.1:0", .. arguments], In(name)));
+            program ?? CurrentApplication, ["--name", name, "--environment", "Production", "--urls", "http://127.0.0.1:0", .. arguments], options));
         string line = await process.WaitForLineAsync(
             static text => text.Contains(Listening, StringComparison.Ordinal), Hang.Limit, CurrentTest.Cancellation);
         var application = new ProductionApplication(process, _http, new(line.Split(Listening)[1]));
@@ -166,12 +173,13 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     }
 
     /// <summary>Removes the inherited <c>COORDINATION_</c> variables, which could name another server.</summary>
-    private ProcessOptions In(string folder)
+    private ProcessOptions In(string folder, string? settings = null)
     {
         Dictionary<string, string?> variables = Environment.GetEnvironmentVariables().Keys.Cast<string>()
             .Where(static name => name.StartsWith("COORDINATION_", StringComparison.Ordinal))
             .ToDictionary(static name => name, static string? (_) => null, StringComparer.Ordinal);
         variables["COORDINATION_CONFIG_DIR"] = Directory.Combine("tool");
+        variables["Coordination__SettingsDirectory"] = settings;
         return new() { WorkingDirectory = Directory.Combine(folder), Environment = variables };
     }
 }

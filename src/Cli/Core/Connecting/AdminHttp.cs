@@ -3,12 +3,16 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Cli;
 
 /// <summary>Connects to the AdminServer with the TLS settings and credentials of the client connection.</summary>
 internal static class AdminHttp
 {
+    /// <summary>The keys that this process has loaded. They are released when it ends.</summary>
+    public static LoadedKeys Keys { get; } = new();
+
     /// <summary>Returns the base URLs. An address without a scheme uses HTTPS if the connection uses TLS.</summary>
     public static IReadOnlyList<Uri> ParseUrls(ConnectionContext settings)
     {
@@ -52,8 +56,9 @@ internal static class AdminHttp
     /// <summary>Loads the certificate files, or throws with the name of the file that cannot be used.</summary>
     public static SslClientAuthenticationOptions ReadTls(TlsOptions tls) => new()
     {
-        CertificateChainPolicy = Load(tls.AuthoritiesFile, ReadAuthorities),
-        ClientCertificateContext = Load(tls.CertificateFile, file => ReadCertificate(file, tls)),
+        CertificateChainPolicy = Load(
+            tls.AuthoritiesFile, static file => CertificateLoader.TrustOnly(CertificateLoader.LoadPublic(SettingsFile.ReadText(file), "It"))),
+        ClientCertificateContext = Load(tls.CertificateFile, file => Keys.Load(file, tls.KeyFile, tls.KeyPassword)),
         RemoteCertificateValidationCallback = tls.ServerName is not { } name ? null : (_, certificate, _, errors) =>
             (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None
             && certificate is X509Certificate2 server && server.MatchesHostname(name),
@@ -64,47 +69,11 @@ internal static class AdminHttp
     {
         try
         {
-            // Check the size first, because the certificate loaders and the client would read a file of any size.
-            _ = file is null ? null : InputFile.ReadSmall(file);
             return file is null ? null : read(file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw CliException.Usage($"Cannot use the certificate file {file}. {e.Message}", e);
         }
-    }
-
-    private static X509ChainPolicy ReadAuthorities(string file)
-    {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.ImportFromPemFile(file);
-        return policy.CustomTrustStore.Count > 0 ? policy : throw new CryptographicException("It contains no PEM certificate.");
-    }
-
-    private static SslStreamCertificateContext ReadCertificate(string file, TlsOptions tls)
-    {
-        if (Path.GetExtension(file).ToUpperInvariant() is ".PFX" or ".P12")
-        {
-            X509Certificate2Collection bundle = X509CertificateLoader.LoadPkcs12CollectionFromFile(file, tls.KeyPassword);
-            X509Certificate2 own = bundle.FirstOrDefault(static certificate => certificate.HasPrivateKey)
-                ?? throw new CryptographicException("It contains no private key.");
-            return SslStreamCertificateContext.Create(own, bundle, offline: true);
-        }
-
-        _ = tls.KeyFile is null ? null : InputFile.ReadSmall(tls.KeyFile);
-        X509Certificate2Collection chain = [];
-        chain.ImportFromPemFile(file);
-        using X509Certificate2 pem = tls.KeyPassword is { } password
-            ? X509Certificate2.CreateFromEncryptedPemFile(file, password, tls.KeyFile)
-            : X509Certificate2.CreateFromPemFile(file, tls.KeyFile);
-
-        // Export to PKCS#12 and load again, because TLS on Windows rejects a private key that exists only in memory.
-        return SslStreamCertificateContext.Create(
-            X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null), chain, offline: true);
     }
 }

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Cli;
@@ -118,10 +119,15 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         AdminHttp.CreateClient(await CreateOptionsAsync(cancellationToken));
 
     /// <summary>Reads a secret from a file, without the final line break.</summary>
-    public static async Task<string> ReadSecretAsync(Terminal terminal, string file, CancellationToken cancellationToken) =>
-        InputFile.Decode(await InputFile.ReadAsync(terminal, file, 64 * 1024, cancellationToken), file).Trim('\r', '\n') is [_, ..] secret
+    public static async Task<string> ReadSecretAsync(Terminal terminal, string file, CancellationToken cancellationToken)
+    {
+        if (file != "-" && !Path.Exists(terminal.ResolveFile(file)))
+            throw CliException.Usage($"The password file {PastedContent.MissingSecretFile}.");
+
+        return InputFile.Decode(await InputFile.ReadAsync(terminal, file, 64 * 1024, cancellationToken), file).Trim('\r', '\n') is [_, ..] secret
             ? secret
             : throw CliException.Usage($"{InputFile.NameOf(file)} contains no password.");
+    }
 
     /// <summary>Returns the user's password from the settings, their password file or a prompt.</summary>
     public static async Task<string> ReadPasswordAsync(

@@ -92,19 +92,29 @@ internal sealed record ConnectionContext
         };
     }
 
-    /// <summary>Returns a copy with <paramref name="resolve"/> applied to every file path.</summary>
+    /// <summary>Returns a copy with <paramref name="resolve"/> applied to every file path. Throws if a setting is a file's content.</summary>
     public ConnectionContext WithFiles(Func<string, string> resolve)
     {
+        if (Array.Exists([Server, Admin, User, TlsServerName, KerberosService, ConnectTimeout], PastedContent.IsContent))
+            throw Pasted("A connection option");
+
         return this with
         {
-            TlsCa = Resolve(TlsCa),
-            TlsCert = Resolve(TlsCert),
-            TlsKey = Resolve(TlsKey),
-            TlsKeyPasswordFile = Resolve(TlsKeyPasswordFile),
-            PasswordFile = Resolve(PasswordFile),
+            TlsCa = Resolve(TlsCa, "--tls-ca"),
+            TlsCert = Resolve(TlsCert, "--tls-cert"),
+            TlsKey = Resolve(TlsKey, "--tls-key"),
+            TlsKeyPasswordFile = Resolve(TlsKeyPasswordFile, "--tls-key-password-file"),
+            PasswordFile = Resolve(PasswordFile, "--password-file"),
         };
 
-        string? Resolve(string? file) => string.IsNullOrWhiteSpace(file) ? null : file == "-" ? file : resolve(file);
+        string? Resolve(string? file, string option)
+        {
+            if (PastedContent.IsContentInsteadOfPath(file))
+                throw Pasted(option);
+            return string.IsNullOrWhiteSpace(file) ? null : file == "-" ? file : resolve(file);
+        }
+
+        static CliException Pasted(string option) => CliException.Usage($"{option}, or its variable or context entry, {PastedContent.Refusal}.");
     }
 
     /// <summary>Returns only the connection string, so that passwords never appear in messages.</summary>

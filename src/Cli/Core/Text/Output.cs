@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Protocol;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -121,8 +122,11 @@ internal sealed class Output(Terminal terminal, bool isJson)
         WriteError(isJson ? Serialize(new { Warning = message }) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
 
     /// <summary>Writes an error to standard error. Commands usually throw <see cref="CliException"/> instead.</summary>
-    public void Error(int exitCode, string message) => WriteError(
-        isJson ? Serialize(new { Error = message, ExitCode = exitCode }) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
+    public void Error(int exitCode, string message)
+    {
+        message = PastedContent.Redact(message);
+        WriteError(isJson ? Serialize(new { Error = message, ExitCode = exitCode }) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
+    }
 
     /// <summary>Writes a question to standard error, without a line break.</summary>
     public void Prompt(string question) => WriteError(SafeText.Block(question));

@@ -28,6 +28,8 @@ internal static class ConnectionStringParser
         bool hasScheme = hosts.EndsWith(':') && chroot.StartsWith("//", StringComparison.Ordinal);
         if ((hasScheme ? chroot : hosts).Contains('@', StringComparison.Ordinal) || HasPassword(allowUnusualChroot ? hosts : text))
             throw Error("A connection string cannot contain a user name or password. Set Credentials instead.");
+        if (HasAccessKey(hosts))
+            throw Error("The connection string contains an access key, so it belongs to another service.");
         if (hasScheme)
             throw Error($"A connection string has no URL scheme. Remove '{Visible(hosts[(hosts.LastIndexOf(',') + 1)..].Trim())}//'.");
 
@@ -51,6 +53,10 @@ internal static class ConnectionStringParser
     // A password is checked for first, because the other error messages quote the connection string and would reveal it.
     private static bool HasPassword(string text) =>
         text.Contains("password=", StringComparison.OrdinalIgnoreCase) || text.Contains("pwd=", StringComparison.OrdinalIgnoreCase);
+
+    // The connection string of another service, such as a storage account, can contain its access key.
+    private static bool HasAccessKey(string hosts) =>
+        Array.Exists(["key=", "secret=", "token=", "signature="], name => hosts.Contains(name, StringComparison.OrdinalIgnoreCase));
 
     private static string? WarningFor(string chroot)
     {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using Coordination.Protocol;
 
 namespace Coordination.Client;
 
@@ -9,6 +9,8 @@ namespace Coordination.Client;
 internal sealed record ClientCertificate(SslStreamCertificateContext Context, string Hash)
 {
     public string Subject { get; } = Context.TargetCertificate.Subject;
+
+    public CertificateLifetime Lifetime { get; } = CertificateLifetime.Of(Context.TargetCertificate);
 
     public string Description { get; } = string.Create(
         CultureInfo.InvariantCulture, $"{Context.TargetCertificate.Subject}, valid until {Context.TargetCertificate.NotAfter.ToUniversalTime():u}");
@@ -25,61 +27,46 @@ internal sealed class CertificateFile(string file, TlsOptions options)
     /// <summary>The certificate of the latest established connection.</summary>
     public ClientCertificate? Accepted { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>Why the latest connection attempt could not use the files, or null.</summary>
+    public string? Objection { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    public LoadedKeys Keys { get; } = new();
+
     /// <summary>Returns the certificate in the files, which is <see cref="Accepted"/> if they have not changed.</summary>
+    /// <exception cref="CryptographicException">The files are invalid, or their subject is not that of the accepted certificate.</exception>
     public ClientCertificate Read()
     {
         string hash = Hash();
-        if (Accepted is { } accepted && accepted.Hash == hash)
+        ClientCertificate? accepted = Accepted;
+        if (accepted?.Hash == hash)
             return accepted;
-        return _loaded = _loaded is { } loaded && loaded.Hash == hash ? loaded : new(Load(), hash);
+
+        ClientCertificate found = _loaded =
+            _loaded is { } loaded && loaded.Hash == hash ? loaded : new(Keys.Load(file, options.KeyFile, options.KeyPassword), hash);
+
+        // Under another identity, the session would keep its locks but could lose the permission to release them.
+        return accepted is null || accepted.Subject == found.Subject
+            ? found
+            : throw new CryptographicException($"Its subject is {found.Subject} instead of {accepted.Subject}. Restart to change the client's identity.");
     }
 
-    /// <summary>Returns the certificate in the files, or the accepted one while the files are missing or half-written.</summary>
+    /// <summary>Returns the certificate in the files, or the accepted one while the files cannot be used.</summary>
     public ClientCertificate ReadOrKeep()
     {
         try
         {
+            Objection = null;
             return Read();
         }
-        catch (Exception) when (Accepted is { } accepted)
+        catch (Exception e) when (Accepted is { } accepted)
         {
+            Objection = e.Message;
             return accepted;
         }
     }
 
     /// <summary>Identifies the contents of the files. Timestamps and file system events would miss a swapped symbolic link.</summary>
-    public string Hash() => HashOf(file) + (options.KeyFile is { } key && !IsPkcs12 ? HashOf(key) : "");
+    public string Hash() => HashOf(file) + (options.KeyFile is { } key && !CertificateLoader.IsPkcs12(file) ? HashOf(key) : "");
 
-    private bool IsPkcs12 => Path.GetExtension(file).ToUpperInvariant() is ".PFX" or ".P12";
-
-    private static string HashOf(string path)
-    {
-        // Share the file fully, so that polling does not make the program that replaces it fail.
-        using FileStream stream = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        return Convert.ToHexString(SHA256.HashData(stream));
-    }
-
-    private SslStreamCertificateContext Load()
-    {
-        X509Certificate2Collection all = [];
-        X509Certificate2 own;
-        if (IsPkcs12)
-        {
-            all = X509CertificateLoader.LoadPkcs12CollectionFromFile(file, options.KeyPassword);
-            own = all.FirstOrDefault(static certificate => certificate.HasPrivateKey)
-                ?? throw new CryptographicException($"{file} contains no certificate with a private key.");
-        }
-        else
-        {
-            all.ImportFromPemFile(file);
-            using X509Certificate2 inMemory = options.KeyPassword is { } password
-                ? X509Certificate2.CreateFromEncryptedPemFile(file, password, options.KeyFile)
-                : X509Certificate2.CreateFromPemFile(file, options.KeyFile);
-
-            // Reload the key from PKCS#12, because TLS on Windows rejects an ephemeral key.
-            own = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
-        }
-
-        return SslStreamCertificateContext.Create(own, all, offline: true);
-    }
+    private static string HashOf(string path) => Convert.ToHexString(SHA256.HashData(SettingsFile.Read(path)));
 }

@@ -21,9 +21,11 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
     private Task? _polling;
     private string? _contents;
     private int _polls;
+    private HealthProblem? _problem;
+    private CertificateExpiry? _expiry;
 
-    /// <summary>Shows a file that cannot be used in the client's health check. Set it before the I/O thread starts.</summary>
-    public HealthProblem? Problem { private get; set; }
+    /// <summary>Shows an unusable file and an expiring certificate in a client's health check. Call it before the I/O thread starts.</summary>
+    public void ReportTo(ICoordinationClient client) => (_problem, _expiry) = (new(client), new(file, new(client), time.Pauses, log));
 
     /// <summary>Records that a server accepted the connection's certificate. Requires the I/O lock.</summary>
     public void Connected(ServerConnection connection)
@@ -31,11 +33,12 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         ClientCertificate certificate = connection.Certificate!;
         if (IsUnproven(certificate))
         {
-            Problem?.Clear();
+            _problem?.Clear();
             log.CertificateRenewed(file.Name, certificate.Description);
         }
 
         file.Accepted = certificate;
+        _expiry?.Check();
         _connection = connection;
         _polling ??= Task.Run(PollAsync, CancellationToken.None);
     }
@@ -46,7 +49,8 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
     /// <summary>Explains a connection that a server closed without a reason, as it does when it rejects a certificate.</summary>
     public string AdviceFor(ClientCertificate certificate) =>
         $"If the servers have a quorum, the client certificate ({certificate.Description}) may be revoked, expired or not trusted. "
-        + $"In that case, replace {file.Name}.";
+        + $"In that case, replace {file.Name}."
+        + (file.Objection is { } objection ? $" The current file cannot be used. {objection}" : "");
 
     public void Stop() => _ = _stop.CancelAsync();
 
@@ -56,6 +60,7 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         await using CancellationTokenRegistration stopping = _stop.Token.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
+            _expiry?.Check();
             if (_connection is { IsClosed: false, IsRetiring: false } connection && IsTrialDue())
                 Report(await TryRenewAsync(connection));
         }
@@ -78,7 +83,7 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         if (contents != file.Accepted!.Hash)
             return int.IsPow2(_polls) || _polls % MaxPollsPerTrial == 0;
 
-        Problem?.Clear();
+        _problem?.Clear();
         return false;
     }
 
@@ -88,9 +93,6 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         try
         {
             ClientCertificate renewed = file.Read();
-            if (renewed.Subject != connection.Certificate!.Subject)
-                return $"Its subject is {renewed.Subject} instead of {connection.Certificate.Subject}. Restart to change the client's identity.";
-
             ServerAddress server = new(connection.EndPoint.Address.ToString(), connection.EndPoint.Port);
             ServerProbe trial = new(server, tls, TrialTimeout, time.Timeouts) { TlsOverride = () => tls.For(connection.Host, renewed) };
             if ((await trial.GetStatusAsync(_stop.Token)).Problem is { } problem)
@@ -112,7 +114,7 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
         if (reason is null || _polls == 1 || _stop.IsCancellationRequested)
             return;
 
-        bool isFirst = Problem?.Report($"The changed certificate file {file.Name} cannot be used. See the log for the reason.") == true;
+        bool isFirst = _problem?.Report($"The changed certificate file {file.Name} cannot be used. See the log for the reason.") == true;
         if (isFirst || _polls == 2)
             log.CertificateUnusable(file.Name, reason);
     }

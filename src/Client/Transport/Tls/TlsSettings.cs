@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Protocol;
 
 namespace Coordination.Client;
 
@@ -31,34 +31,21 @@ internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthentica
             ClientCertificateContext = certificate?.Context,
         };
         if (options.AuthoritiesFile is { } authorities)
-            tls.CertificateChainPolicy = TrustOnly(authorities);
+            tls.CertificateChainPolicy = CertificateLoader.TrustOnly(ReadAuthorities(authorities));
         configure?.Invoke(tls);
         return tls;
-    }
-
-    private X509ChainPolicy TrustOnly(string file)
-    {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(ReadAuthorities(file));
-        return policy;
     }
 
     private X509Certificate2Collection ReadAuthorities(string file)
     {
         try
         {
-            string text = File.ReadAllText(file);
+            string text = SettingsFile.ReadText(file);
             if (_authorities is { } known && known.Text == text)
                 return known.Certificates;
 
-            X509Certificate2Collection read = [];
-            read.ImportFromPem(text);
-            _authorities = read.Count > 0 ? new(text, read) : throw new CryptographicException($"{file} contains no PEM certificate.");
+            X509Certificate2Collection read = CertificateLoader.LoadPublic(text, file);
+            _authorities = new(text, read);
             return read;
         }
         catch (Exception) when (_authorities is { } previous)

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Coordination.Server.Configuration;
 
 namespace Coordination.Server;
@@ -12,7 +13,9 @@ public sealed partial class CoordinationServerOptions
         foreach (ServerSetting setting in ServerSettings.Supported)
         {
             string value = setting.Show(this);
-            if (!setting.Accepts(value))
+            if (setting.IsPasted(value))
+                report.Refuse($"{setting.Key} {PastedContent.Refusal}");
+            else if (!setting.Accepts(value))
                 report.Refuse($"{setting.Key} is {value} but must be {setting.Range}");
         }
 

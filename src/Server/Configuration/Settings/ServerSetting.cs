@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Server.Configuration;
 
 /// <summary>
@@ -33,7 +35,13 @@ internal sealed record ServerSetting
     /// <summary>Formats the effective value as in <c>zoo.cfg</c>.</summary>
     public required Func<CoordinationServerOptions, string> Show { get; init; }
 
+    /// <summary>Whether the value is a password, which can have any form and is never displayed.</summary>
+    public bool IsSecret { get; init; }
+
     public IEnumerable<string> Names => Aliases.Prepend(Key);
+
+    /// <summary>Whether a value is a file's content, such as a private key, and must be refused without being quoted.</summary>
+    public bool IsPasted(string value) => PathValue.IsPath(this) ? PastedContent.IsContentInsteadOfPath(value) : !IsSecret && PastedContent.IsContent(value);
 
     public static string EnvironmentName(string key) => EnvironmentPrefix + key.Replace('.', '_').ToUpperInvariant();
 }

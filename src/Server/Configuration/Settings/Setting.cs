@@ -85,7 +85,7 @@ internal static class Setting
     /// </summary>
     public static ServerSetting Secret(
         string key, Func<CoordinationServerOptions, string?> get, Action<CoordinationServerOptions, string?> set, string meaning) =>
-        Optional(key, options => string.IsNullOrEmpty(get(options)) ? "" : "******", set, meaning);
+        Optional(key, options => string.IsNullOrEmpty(get(options)) ? "" : "******", set, meaning) with { IsSecret = true };
 
     public static ServerSetting Choice<T>(
         string key, Func<CoordinationServerOptions, T> get, Action<CoordinationServerOptions, T> set, string meaning)

@@ -4,6 +4,7 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Coordination.Protocol;
 
 namespace Coordination.Server.Network;
 
@@ -125,7 +126,7 @@ internal ref struct JavaKeyStore
     {
         string pem = new(PemEncoding.Write("PRIVATE KEY", key));
         using (certificate)
-            return CertificateFiles.Usable(X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), pem));
+            return CertificateLoader.Usable(X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), pem));
     }
 
     [SuppressMessage("Security", "CA5350:Do not use weak cryptographic algorithms", Justification = "The JKS format requires SHA-1.")]

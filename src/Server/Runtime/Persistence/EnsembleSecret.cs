@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Coordination.Protocol;
 using Coordination.Server.Sessions;
 using Coordination.Server.Storage;
 
@@ -69,6 +70,10 @@ internal static class EnsembleSecret
             if (secret.Length is < MinLength or > MaxLength)
                 throw new ServerConfigurationException($"The secret in '{file}' must be {MinLength} to {MaxLength} bytes long");
             return secret.ToArray();
+        }
+        catch (IOException) when (!mayCreate && !Path.Exists(file) && !Directory.Exists(Path.GetDirectoryName(file)))
+        {
+            throw new ServerConfigurationException($"The file in coordination.ensembleSecretFile {PastedContent.MissingSecretFile}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -70,7 +70,7 @@ public sealed class ProductionTests : IAsyncDisposable
     {
         (ProductionApplication orders, _) = await _production.StartAsync();
         string session = await orders.GetAsync("/session");
-        File.Copy(_production.Directory.Combine("orders/orders.pem"), _production.Directory.Combine("old.pem"));
+        File.Copy(_production.Directory.Combine("secrets/orders/orders.pem"), _production.Directory.Combine("old.pem"));
         await using CoordinationClient old = _production.Connect("old.pem");
         Assert.NotNull(await old.TryGetAsync("/apps/orders/config/Prices/Vat", Cancellation));
 

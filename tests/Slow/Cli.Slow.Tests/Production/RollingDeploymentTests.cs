@@ -18,6 +18,8 @@ public sealed class RollingDeploymentTests
         string[] versions = [released, current, current, released, current, current, current, released, current, current, current];
         List<string> finished = [];
 
+        // Earlier releases have no settings directory.
+        await production.DeployAsync("orders", folder: "orders");
         ProductionApplication old = await production.StartApplicationAsync("orders", released, "--export", "true");
         string run = await RunOfAsync(old);
         foreach ((string before, string after) in versions.Zip(versions.Skip(1)))

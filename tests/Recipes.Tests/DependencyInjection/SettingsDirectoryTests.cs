@@ -1,0 +1,204 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class SettingsDirectoryTests : IDisposable
+{
+    private const string Production = "production.invalid:2281/apps/orders";
+    private const string Development = "development.invalid";
+    private const string Setting = "Coordination:SettingsDirectory";
+
+    private const string Written = $$"""
+        {
+          "ConnectionStrings": { "Coordination": "{{Production}}" },
+          "Coordination": {
+            "Tls": { "Enabled": true, "AuthoritiesFile": "ca.pem", "CertificateFile": "orders.pem" },
+            "SharedServicesPath": "/apps/:services"
+          }
+        }
+        """;
+
+    private const string OwnSettings = $$"""
+        {
+          "ConnectionStrings": { "Coordination": "{{Development}}", "zk": "{{Development}}" },
+          "Coordination": { "SessionTimeout": "00:00:33", "Tls": { "Enabled": false, "CertificateFile": "own.pem", "KeyFile": "own.key" } }
+        }
+        """;
+
+    private readonly TempDirectory _root = new();
+
+    public SettingsDirectoryTests()
+    {
+        Directory.CreateDirectory(Folder);
+        File.WriteAllText(Settings, Written);
+
+        // The content root has a stale copy of the certificate.
+        Array.ForEach([InFolder("ca.pem"), InFolder("orders.pem"), _root.Combine("orders.pem")], static file => File.WriteAllText(file, ""));
+    }
+
+    public static TheoryData<string> Overloads => ["default", "section", "string", "bare string", "delegate", "named", "keyed", "twice"];
+
+    private string Folder => _root.Combine("secret");
+
+    private string Settings => InFolder("appsettings.Production.json");
+
+    public void Dispose() => _root.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Overloads))]
+    public void The_folder_overrides_settings_files_with_every_registration(string overload)
+    {
+        CoordinationOptions options = OptionsOf(Builder(), overload);
+
+        Assert.Equal((Production, "/apps/:services"), (options.ConnectionString, options.SharedServicesPath));
+        Assert.Equal((true, InFolder("orders.pem"), null), (options.Tls.Enabled, options.Tls.CertificateFile, options.Tls.KeyFile));
+    }
+
+    [Theory]
+    [InlineData("default")]
+    [InlineData("section")]
+    [InlineData("named")]
+    public void The_folder_needs_no_other_setting(string overload) => Assert.Equal(Production, OptionsOf(Builder("{}"), overload).ConnectionString);
+
+    [Theory]
+    [InlineData("default", "ConnectionStrings:Coordination", "other")]
+    [InlineData("default", "Coordination:ConnectionString", Development)]
+    [InlineData("section", "ConnectionStrings:Coordination", "other")]
+    [InlineData("section", "Coordination:ConnectionString", "other")]
+    public void Variables_override_the_folder_and_settings_files_fill_its_gaps(string overload, string key, string address)
+    {
+        HostApplicationBuilder builder = Builder();
+        builder.Configuration.AddCommandLine([$"{key}={address}", "Coordination:Tls:AuthoritiesFile=bundle.pem"]);
+
+        CoordinationOptions options = OptionsOf(builder, overload);
+
+        Assert.Equal((address, "bundle.pem", 33), (options.ConnectionString, options.Tls.AuthoritiesFile, options.SessionTimeout.Seconds));
+    }
+
+    [Fact]
+    public void Code_overrides_the_folder()
+    {
+        HostApplicationBuilder builder = Builder();
+        builder.Services.Configure<CoordinationOptions>(static options => (options.ConnectionString, options.SharedServicesPath) = ("code", "/own"));
+
+        CoordinationOptions options = OptionsOf(builder);
+
+        Assert.Equal(("code", "/own", true), (options.ConnectionString, options.SharedServicesPath, options.Tls.Enabled));
+    }
+
+    [Theory]
+    [InlineData(null, Development)]
+    [InlineData("secret", Production)]
+    public void A_second_client_uses_only_its_own_folder(string? folder, string expected)
+    {
+        HostApplicationBuilder builder = Builder();
+        builder.Configuration["Coordination:zk:SettingsDirectory"] = folder;
+        builder.AddCoordination();
+
+        Assert.Equal(expected, OptionsOf(builder, "keyed").ConnectionString);
+    }
+
+    [Theory]
+    [InlineData("secret", "utf-8")]
+    [InlineData(" secret/\r\n", "utf-16")]
+    [InlineData("\"secret\"", "utf-16BE")]
+    public void The_name_and_the_file_are_read_as_people_save_them(string name, string encoding)
+    {
+        File.WriteAllText(Settings, $"// Edited\r{Written[..^1]},}}", Encoding.GetEncoding(encoding));
+        HostApplicationBuilder builder = Builder();
+        builder.Configuration[Setting] = name;
+
+        Assert.Equal(InFolder("orders.pem"), OptionsOf(builder).Tls.CertificateFile);
+    }
+
+    [Theory]
+    [InlineData("absent", null, "does not exist")]
+    [InlineData("secret/ca.pem", null, "It is a file")]
+    [InlineData(".", null, "no file appsettings.Production.json")]
+    [InlineData("""{ "KeyPassword": "topsecret" }""", null, "content of a file")]
+    [InlineData("secret", "", "not valid JSON")]
+    [InlineData("secret", "{\n\"KeyPassword\": topsecret }", "line 2")]
+    [InlineData("secret", "[]", "object")]
+    [InlineData("secret", "{}", "no value for ConnectionStrings:Coordination")]
+    [InlineData("secret", """{ "Coordination": { "ConnectionString": "zk", "Tls": { "Enabled": true, "CertificateFile": "x.pem" } } }""", "no file x.pem")]
+    public async Task An_unusable_folder_stops_the_start_and_says_why(string name, string? content, string cause)
+    {
+        await File.WriteAllTextAsync(Settings, content ?? Written);
+        HostApplicationBuilder builder = Builder("{}");
+        builder.Configuration[Setting] = name;
+        builder.AddCoordination();
+        using IHost host = builder.Build();
+
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+
+        Assert.StartsWith(Setting, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(cause, failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("topsecret", failure.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(Overloads))]
+    public void Only_test_hosts_and_build_tools_start_without_the_folder(string overload)
+    {
+        const string Own = $$"""{ "ConnectionStrings": { "Coordination": "{{Development}}" } }""";
+        Assert.Empty(OptionsOf(TestHost(), overload).ConnectionString);
+        Directory.Delete(Folder, recursive: true);
+
+        Assert.Throws<OptionsValidationException>(() => OptionsOf(Builder(Own), overload));
+        Assert.Empty(OptionsOf(TestHost(), overload).ConnectionString);
+        BuildTool.Simulated.Value = BuildTool.EntityFramework;
+        Assert.Empty(OptionsOf(Builder(Own), overload).ConnectionString);
+
+        HostApplicationBuilder TestHost()
+        {
+            HostApplicationBuilder builder = Builder(Own);
+            builder.Environment.EnvironmentName = Environments.Development;
+            builder.Services.AddEmbeddedCoordinationServer();
+            return builder;
+        }
+    }
+
+    [Fact]
+    public void A_deployed_client_does_not_fall_back_to_its_embedded_server_when_the_folder_is_missing()
+    {
+        Directory.Delete(Folder, recursive: true);
+        HostApplicationBuilder builder = Builder("{}");
+        builder.Services.AddEmbeddedCoordinationServer();
+
+        Assert.Throws<OptionsValidationException>(() => OptionsOf(builder, "section"));
+    }
+
+    private static CoordinationOptions OptionsOf(HostApplicationBuilder builder, string overload = "default")
+    {
+        string own = builder.Configuration.GetConnectionString("Coordination")!;
+        ICoordinationBuilder client = overload switch
+        {
+            "section" => builder.Services.AddCoordination(builder.Configuration.GetSection("Coordination")),
+            "string" => builder.AddCoordination(own),
+            "bare string" => builder.Services.AddCoordination(own),
+            "delegate" => builder.Services.AddCoordination(options => options.ConnectionString = own),
+            "named" => builder.AddCoordinationClient("zk"),
+            "keyed" => builder.AddKeyedCoordinationClient("zk"),
+            "twice" => builder.Services.AddCoordination(static _ => { }).Services.AddCoordination(),
+            _ => builder.AddCoordination(),
+        };
+        using IHost host = builder.Build();
+        return host.Services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(client.ServiceKey as string);
+    }
+
+    private string InFolder(string file) => Path.Combine(Folder, file);
+
+    private HostApplicationBuilder Builder(string ownSettings = OwnSettings)
+    {
+        File.WriteAllText(_root.Combine("appsettings.json"), ownSettings);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = _root.Path, EnvironmentName = Environments.Staging });
+        builder.Configuration.AddJsonFile(_root.Combine("appsettings.json")).AddCommandLine([$"{Setting}={Folder}", $"COORDINATION_SERVER={Development}"]);
+        return builder;
+    }
+}
