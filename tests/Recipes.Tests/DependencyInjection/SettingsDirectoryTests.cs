@@ -82,6 +82,24 @@ public sealed class SettingsDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void A_folder_from_release_0_3_0_works_as_a_mounted_secret_whose_links_stay_unresolved()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Symbolic links need a privilege on Windows.");
+        using TempDirectory released = ReleasedFiles.Copy("0.3.0", "secured");
+        Directory.CreateSymbolicLink(InFolder("..data"), released.Combine("ensemble/apps/orders"));
+        foreach (FileInfo file in new DirectoryInfo(InFolder("..data")).GetFiles())
+        {
+            File.Delete(InFolder(file.Name));
+            File.CreateSymbolicLink(InFolder(file.Name), $"..data/{file.Name}");
+        }
+
+        CoordinationOptions options = OptionsOf(Builder());
+
+        Assert.EndsWith("/apps/orders", options.ConnectionString, StringComparison.Ordinal);
+        Assert.Equal((InFolder("ca.pem"), InFolder("orders.pem")), (options.Tls.AuthoritiesFile, options.Tls.CertificateFile));
+    }
+
+    [Fact]
     public void Code_overrides_the_folder()
     {
         HostApplicationBuilder builder = Builder();

@@ -35,6 +35,9 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     /// <summary>The members' heartbeat timeout in milliseconds. Heartbeats are off by default.</summary>
     public int HeartbeatTimeout { get; init; }
 
+    /// <summary>Returns more arguments for a member, such as <c>-DmaxClientCnxns=10</c>.</summary>
+    public Func<int, string[]> MemberArguments { get; init; } = static _ => [];
+
     // Generous timeouts, so that a busy machine causes neither an election nor a finding about slow fsyncs.
     private string[] Steady =>
         [$"-Dcoordination.heartbeatTimeout={HeartbeatTimeout}", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024", "-Dfsync.warningthresholdms=60000"];
@@ -78,7 +81,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     public async Task RestartMemberAsync(int id)
     {
         await _members[id].StopAsync(Hang.Limit);
-        _members[id] = Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady]);
+        _members[id] = Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady, .. MemberArguments(id)]);
         await WaitForMembersAsync();
     }
 
@@ -141,7 +144,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
                 return await SucceedAsync(
                     "init", "--client-port", string.Join(',', _clientPorts), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports());
             case ["coordination", "serve", var file]:
-                _members.Add(_members.Count + 1, Start(["serve", file, .. Steady]));
+                _members.Add(_members.Count + 1, Start(["serve", file, .. Steady, .. MemberArguments(_members.Count + 1)]));
                 if (_members.Count == _clientPorts.Length)
                     await WaitForMembersAsync();
                 return "";

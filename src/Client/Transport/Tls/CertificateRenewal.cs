@@ -50,7 +50,7 @@ internal sealed class CertificateRenewal(TlsSettings tls, CertificateFile file, 
     public string AdviceFor(ClientCertificate certificate) =>
         $"If the servers have a quorum, the client certificate ({certificate.Description}) may be revoked, expired or not trusted. "
         + $"In that case, replace {file.Name}."
-        + (file.Objection is { } objection ? $" The current file cannot be used. {objection}" : "");
+        + (file.Objection is { } objection ? $" The current file cannot be used. {objection}" : " The application may also have reached maxClientCnxns.");
 
     public void Stop() => _ = _stop.CancelAsync();
 
