@@ -11,7 +11,7 @@ internal static partial class PastedContent
         + "to the setting that takes it";
 
     /// <summary>Completes a sentence about a password file. A password cannot be told from a file name.</summary>
-    public const string MissingSecretFile = "does not exist. Its name is not shown, in case you gave the secret itself instead of a path";
+    public const string MissingSecretFile = "does not exist or is not accessible. Its name is not shown, in case you gave the secret itself instead of a path";
 
     /// <summary>Whether a value is PEM, a JSON object or a file in Base64.</summary>
     public static bool IsContent(string? value)

@@ -65,15 +65,7 @@ internal static class CertificateFiles
 
     private static byte[] ReadBounded(string path) => SettingsFile.Read(path, limitInMiB: 1);
 
-    private static byte[] ReadPassword(string? path)
-    {
-        try
-        {
-            return ReadOptional(path);
-        }
-        catch (IOException) when (!Path.Exists(path))
-        {
-            throw new IOException($"the file in passwordPath {PastedContent.MissingSecretFile}");
-        }
-    }
+    private static byte[] ReadPassword(string? path) => string.IsNullOrEmpty(path) || Path.Exists(path)
+        ? ReadOptional(path)
+        : throw new IOException($"the file in passwordPath {PastedContent.MissingSecretFile}");
 }
