@@ -43,6 +43,11 @@ tls:
     clientAuth: need
     # Whether the client port also accepts plaintext, while you move the clients to TLS.
     allowPlaintext: false
+    # The authorities of the clients, instead of ca.crt: a PEM bundle in a Secret, or in a ConfigMap as trust-manager writes it.
+    trustBundle:
+      existingSecret: ""
+      existingConfigMap: ""
+      key: ca.crt
   members:
     enabled: null
     existingSecret: ""
@@ -56,6 +61,9 @@ sessionSecret:
 
 # Whether a znode with the open ACL is governed by its nearest ancestor that has another ACL. Needs sessionSecret.
 inheritAcls: false
+
+# Whether writes that exceed a hard quota are rejected. Otherwise they are only logged.
+enforceQuota: false
 
 # Needs the Prometheus Operator. Its Prometheus usually selects ServiceMonitors by label.
 serviceMonitor:

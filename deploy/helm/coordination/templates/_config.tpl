@@ -24,14 +24,15 @@ metricsProvider.httpPort={{ .Values.ports.metrics }}
 client.portUnification={{ not (empty $hasPlaintext) }}
 client.certReload=true
 ssl.clientAuth={{ $clientAuth }}
-{{- include "coordination.stores" (list "ssl" "client-tls" (ne $clientAuth "none")) }}
+{{- $trusted := ternary "client-tls" "client-trust" (empty (include "coordination.trustBundle" .)) }}
+{{- include "coordination.stores" (list "ssl" "client-tls" (ternary "" $trusted (eq $clientAuth "none"))) }}
 {{- end }}
 {{- if include "coordination.tlsSecret" (list . "members") }}
 {{- $mode := include "coordination.value" (list . "tls.members.mode" "require") }}
 sslQuorum={{ ne $mode "accept" }}
 portUnification={{ ne $mode "require" }}
 sslQuorumReloadCertFiles=true
-{{- include "coordination.stores" (list "ssl.quorum" "member-tls" true) }}
+{{- include "coordination.stores" (list "ssl.quorum" "member-tls" "member-tls") }}
 {{- end }}
 {{- if (.Values.sessionSecret).existingSecret }}
 coordination.ensembleSecretFile=/secrets/session/{{ include "coordination.value" (list . "sessionSecret.key" "secret") }}
@@ -41,6 +42,9 @@ coordination.ensembleSecretFile=/secrets/session/{{ include "coordination.value"
 {{- fail "inheritAcls needs sessionSecret.existingSecret. Without it, one application can take over the sessions of another" }}
 {{- end }}
 coordination.inheritAcls=true
+{{- end }}
+{{- if .Values.enforceQuota }}
+enforceQuota=true
 {{- end }}
 {{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
 server.{{ $id }}={{ include "coordination.host" (list $ $id) }}:{{ $.Values.ports.quorum }}:{{ $.Values.ports.election }}
@@ -52,7 +56,7 @@ server.{{ $id }}={{ include "coordination.host" (list $ $id) }}:{{ $.Values.port
 {{- end }}
 {{- end -}}
 
-{{/* The argument is a list of the keys' prefix, the folder under /secrets, and whether peers' certificates are checked. */}}
+{{/* The argument is a list of the keys' prefix, and the folders under /secrets with the key and with the trusted authorities, if any. */}}
 {{- define "coordination.stores" }}
 {{- $prefix := first . }}
 {{- $folder := printf "/secrets/%s" (index . 1) }}
@@ -61,7 +65,7 @@ server.{{ $id }}={{ include "coordination.host" (list $ $id) }}:{{ $.Values.port
 coordination.{{ $prefix }}.keyStore.keyPath={{ $folder }}/tls.key
 {{- if last . }}
 {{ $prefix }}.trustStore.type=PEM
-{{ $prefix }}.trustStore.location={{ $folder }}/ca.crt
+{{ $prefix }}.trustStore.location=/secrets/{{ last . }}/ca.crt
 {{- end }}
 {{- end -}}
 

@@ -43,6 +43,23 @@ A value that release 0.1.1 did not have, as a string. The argument is a list of 
 {{- end -}}
 {{- end -}}
 
+{{/* The volume source of the clients' trust bundle as YAML, or nothing. With a wrong key, the pod's events name the missing one. */}}
+{{- define "coordination.trustBundle" -}}
+{{- $bundle := ((.Values.tls).client).trustBundle | default dict -}}
+{{- if or $bundle.existingSecret $bundle.existingConfigMap -}}
+{{- if and $bundle.existingSecret $bundle.existingConfigMap }}{{ fail "tls.client.trustBundle takes either existingSecret or existingConfigMap" }}{{ end -}}
+{{- if or (not .Values.tls.client.enabled) (eq (toString .Values.tls.client.clientAuth) "none") -}}
+{{- fail "tls.client.trustBundle has no effect unless tls.client.enabled is true and tls.client.clientAuth is need or want" -}}
+{{- end -}}
+{{- $items := list (dict "key" ($bundle.key | default "ca.crt") "path" "ca.crt") -}}
+{{- if $bundle.existingSecret -}}
+{{- dict "secret" (dict "secretName" $bundle.existingSecret "items" $items) | toYaml -}}
+{{- else -}}
+{{- dict "configMap" (dict "name" $bundle.existingConfigMap "items" $items) | toYaml -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The Secrets that a member mounts under /secrets, as YAML. */}}
 {{- define "coordination.secrets" -}}
 {{- with include "coordination.tlsSecret" (list . "client") }}

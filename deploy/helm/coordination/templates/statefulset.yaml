@@ -109,6 +109,11 @@ spec:
               mountPath: /secrets/{{ $name }}
               readOnly: true
             {{- end }}
+            {{- if include "coordination.trustBundle" . }}
+            - name: client-trust-bundle
+              mountPath: /secrets/client-trust
+              readOnly: true
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -122,6 +127,10 @@ spec:
             secretName: {{ quote $secret }}
             # 0440: the pod's fsGroup may read it.
             defaultMode: 288
+        {{- end }}
+        {{- with include "coordination.trustBundle" . }}
+        - name: client-trust-bundle
+          {{- . | nindent 10 }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -54,8 +54,13 @@ public sealed class ChartValuesTests : IDisposable
         Assert.Contains("needs sessionSecret", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Quotas_and_a_trust_bundle_are_off_unless_their_values_are_set() =>
+        Assert.DoesNotMatch("enforceQuota|client-trust", await HelmChart.RenderAsync(_home, Everything));
+
     [Theory]
     [InlineData("replicas=3")]
+    [InlineData(Everything + ",enforceQuota=true,tls.client.trustBundle.existingConfigMap=g")]
     [InlineData(Everything)]
     public async Task The_default_values_of_the_previous_chart_version_render_the_same_manifests_as_the_current_ones(string values)
     {
@@ -85,6 +90,9 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData("replicaCount=5", "replicaCount")]
     [InlineData("tls.client.enable=true", "enable")]
     [InlineData("persistence.storageClassName=fast", "storageClassName")]
+    [InlineData("tls.client.trustBundle.existingSecret=f", "trustBundle has no effect")]
+    [InlineData(Everything + ",tls.client.clientAuth=none,tls.client.trustBundle.existingSecret=f", "trustBundle has no effect")]
+    [InlineData(Everything + ",tls.client.trustBundle.existingSecret=f,tls.client.trustBundle.existingConfigMap=g", "either")]
     [InlineData("runAsUser=0", "runAsUser")]
     [InlineData("tls.client.enabled=true", "needs tls.client.existingSecret")]
     [InlineData("tls.members.existingSecret=a", "unless tls.members.enabled is true")]
@@ -103,6 +111,9 @@ public sealed class ChartValuesTests : IDisposable
     [Theory]
     [InlineData("bootstrap=false", "coordination.bootstrapWhenAllEmpty=false")]
     [InlineData(Everything, "\"team\": \"7\"")]
+    [InlineData(Everything + ",tls.client.trustBundle.existingSecret=f", "secretName: f")]
+    [InlineData(Everything + ",tls.client.trustBundle.existingSecret=f", "mountPath: /secrets/client-trust")]
+    [InlineData(Everything + ",tls.client.trustBundle.existingConfigMap=g,tls.client.trustBundle.key=all.pem", "key: all.pem")]
     [InlineData(Everything, "kind: ServiceMonitor")]
     [InlineData(Everything, "app.kubernetes.io/name: coordination-backup")]
     [InlineData(Everything, "secretName: \"c\"")]
