@@ -61,7 +61,10 @@ internal sealed class Administration : IAsyncDisposable
 
     public async Task SaveAsync(Roster roster, CancellationToken cancellationToken)
     {
-        await Client.SetAsync(ApplicationRegistry.RegistryPath, roster.ToData(), cancellationToken: cancellationToken);
+        IZnodeTransaction change = Client.BeginTransaction().Set(ApplicationRegistry.RegistryPath, roster.ToData());
+        if (!roster.Confined.SequenceEqual(Roster.Confined))
+            change.Set(Roster.ConfinedPath, roster.ToConfinedData());
+        await CommitAsync(change, cancellationToken);
         Roster = roster;
     }
 

@@ -1,5 +1,6 @@
 using Coordination.Cli.Znodes;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Applications;
 
@@ -23,7 +24,7 @@ internal sealed class Adoption
         HashSet<ZnodePath> underCustom = [];
         foreach (WalkedZnode znode in tree.Skip(1).Where(static znode => !HoldsOldValues(znode.Path)))
         {
-            bool isOpen = AclEditor.IsOpen(znode.Acl);
+            bool isOpen = AclTree.IsOpen(znode.Acl);
             bool isCustom = underCustom.Contains(znode.Path.Parent) || !(isOpen || IsCreatorAcl(znode.Acl));
             if (isCustom)
                 underCustom.Add(znode.Path);
@@ -51,10 +52,7 @@ internal sealed class Adoption
         if (tree[0].IsEphemeral)
             throw CliException.Usage($"{root} is ephemeral, so it cannot be the root of an application.");
 
-        IReadOnlyList<Acl> effective = tree[0].Acl;
-        for (ZnodePath path = root; AclEditor.IsOpen(effective) && !path.IsRoot; path = path.Parent)
-            effective = (await admin.Client.GetAclAsync(path.Parent, cancellationToken)).Entries;
-        return new(admin, tree, grants, effective);
+        return new(admin, tree, grants, (await new AclTree(admin.Client).FindAsync(root, cancellationToken)).Entries);
     }
 
     public Task CloseRootAsync(CancellationToken cancellationToken) => _admin.Acls.ChangeAsync(_root, Close, cancellationToken);

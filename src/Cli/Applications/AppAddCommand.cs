@@ -15,11 +15,13 @@ internal sealed class AppAddCommand : CliCommand
     private readonly Option<int?> _count = ZnodeOptions.Number("--max-znodes", "A quota: the most znodes, including the root.", 1);
     private readonly Option<long?> _bytes = QuotaSetCommand.SizeOption("--max-bytes", "A quota: the most data, such as 64MiB.");
     private readonly Option<string[]> _identities = Repeatable("--identity", "subject|file", "Use this identity instead of issuing a certificate.");
+    private readonly Option<string[]> _removed = Repeatable("--remove-identity", "subject|file", "End the access of one of its identities.");
     private readonly Option<string> _root = new("--root") { Description = "Adopt this existing znode as the root.", HelpName = "path" };
     private readonly Option<bool> _reset = ZnodeOptions.Flag("--reset-acls", "Replace the ACLs from DefaultAccess=Creator with the root's.");
     private readonly Option<string[]> _guests = Repeatable("--share-with", "subject|file", "Another client that may use the root.");
     private readonly Option<string[]> _keepAccess = SharedZnodes.KeepAccessOption();
     private readonly Option<bool> _skipUnreachable = ServerFeature.SkipUnreachableOption();
+    private readonly ApplicationServers _servers = new();
     private readonly FolderOptions _folder = new();
 
     public AppAddCommand()
@@ -28,7 +30,8 @@ internal sealed class AppAddCommand : CliCommand
             "coordination app add orders --context ensemble/context.json", "coordination app add billing --service invoices --max-bytes 64MiB",
             "coordination app add shop --root /shop --identity shop.pem --reset-acls")
     {
-        AddAll([_name, _services, _count, _bytes, _identities, _root, _reset, _guests, _keepAccess, _skipUnreachable, .. _folder.All]);
+        AddAll([_name, _services, _count, _bytes, _identities, _removed, _root, _reset, _guests, _keepAccess]);
+        AddAll([_skipUnreachable, _servers.Option, .. _folder.All]);
         AddYesOption();
     }
 
@@ -45,7 +48,7 @@ internal sealed class AppAddCommand : CliCommand
         RegisteredApplication application = Compose(call, admin.Roster);
         var znodes = new ApplicationZnodes(admin, application) { Guests = Identity.Parse(call, call.Get(_guests)) };
         znodes.RequireSeparate();
-        var files = new ClientFiles(folder, folder.ApplicationFile(name));
+        var files = new ClientFiles(folder, folder.ApplicationFile(name)) { Servers = _servers.Choose(call, folder.Servers, status) };
         await files.PrepareAsync(application);
 
         // Changing an existing application must work while the authority is kept offline.
@@ -58,7 +61,10 @@ internal sealed class AppAddCommand : CliCommand
         if (hasQuota)
             await quotas.FindForChangeAsync(application.Root, cancellationToken);
 
-        await WriteZnodesAsync(call, admin, application, znodes, cancellationToken);
+        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
+        ApplicationPlan plan = await ApplicationPlan.CreateAsync(admin, znodes, shared, call.Get(_reset), cancellationToken);
+        await plan.ConfirmAsync(call, cancellationToken);
+        await plan.ExecuteAsync(call, cancellationToken);
         if (hasQuota)
         {
             await quotas.SetAsync(application.Root, call.Get(_count), call.Get(_bytes), isSoft: false, cancellationToken);
@@ -94,8 +100,10 @@ internal sealed class AppAddCommand : CliCommand
                 Certificate = certificate,
             },
             $"{(isNew ? "Added" : "Updated")} the application '{name}' with the root {root}, for {Identity.Describe(identities)}.",
-            $"Deploy the files in {files.Folder} beside the application. Keep its private key secret.",
+            $"Deliver {files.Folder} as a secret, and set Coordination__SettingsDirectory to its path.",
             $"To run a command in its root, pass --app {name}.");
+        if (identities.Contains(Identity.EmptySubject, StringComparer.Ordinal))
+            call.Output.Warning($"Every certificate without a subject has access to {root}. {AccessChecks.AdviceForEmptySubject(name)}");
         if (!identities.Any(Identity.IsCertificate))
             call.Output.Note("The settings contain no credentials. Give them to the application in Coordination:Credentials or Coordination:Sasl.");
         else if (certificate is null)
@@ -112,48 +120,20 @@ internal sealed class AppAddCommand : CliCommand
 
         string[] services = [.. (call.Get(_services) ?? []).SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries))];
         Array.ForEach(services, HolderName.RequireSimple);
-        string[] identities = [.. known.Identities.Union(Identity.Parse(call, call.Get(_identities)), StringComparer.Ordinal)];
-        return new(name, root, identities is [] ? [roster.NewIdentity(name)] : identities, [.. known.Services.Union(services, StringComparer.Ordinal)]);
+        return new(name, root, ComposeIdentities(call, roster, known), [.. known.Services.Union(services, StringComparer.Ordinal)]);
     }
 
-    private async Task WriteZnodesAsync(
-        Invocation call, Administration admin, RegisteredApplication application, ApplicationZnodes znodes, CancellationToken cancellationToken)
+    private string[] ComposeIdentities(Invocation call, Roster roster, RegisteredApplication known)
     {
-        RegisteredApplication? known = admin.Roster.FindApplication(application.Name);
-        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
-        List<string> consequences = await shared.PlanAsync(cancellationToken);
-        bool resets = call.Get(_reset);
-        Adoption? adoption = known is null || resets ? await Adoption.PlanAsync(admin, application.Root, znodes.RootAcl, cancellationToken) : null;
-        if (known is null && adoption is null && application.Root != ApplicationRegistry.AppsPath / application.Name)
-            throw new CliException(ExitCodes.NotFound, $"{application.Root} does not exist. For a new root, leave out --root.");
+        string[] identities = [.. known.Identities.Union(Identity.Parse(call, call.Get(_identities)), StringComparer.Ordinal)];
+        string[] removed = Identity.ParseExisting(call, call.Get(_removed));
+        if (removed is [])
+            return identities is [] ? [roster.NewIdentity(known.Name)] : identities;
 
-        ZnodePath namesake = ZnodePath.Root / application.Name;
-        if (known is null && adoption is null && await admin.Client.ExistsAsync(namesake, cancellationToken) is not null)
-            consequences.Add($"The new root is empty, and shares no data or locks with {namesake}. To adopt that znode, pass --root {namesake}.");
-
-        bool adopts = known is null && adoption is not null;
-        if (adopts)
-            consequences.Add(adoption!.RootChange);
-        if (resets && adoption is { CanReset: true })
-            consequences.Add(adoption.ResetChange);
-        IEnumerable<string> added = application.Identities.Except(known?.Identities ?? [], StringComparer.Ordinal);
-        foreach (string identity in added.Intersect(admin.Roster.Retired, StringComparer.Ordinal))
-            consequences.Add($"{Identity.Describe(identity)} was removed earlier. Its old credentials work again, unless they are revoked.");
-        await call.ConfirmConsequencesAsync(consequences, $"Add the application '{application.Name}'?", cancellationToken);
-        if (!resets && adoption is { CanReset: true })
-            resets = await call.OfferAsync($"{adoption.ResetChange} Reset them?", cancellationToken);
-
-        // A running application must have access through its root before it loses the access through /.
-        if (adopts)
-            await adoption!.CloseRootAsync(cancellationToken);
-        await shared.ApplyAsync(cancellationToken);
-        await znodes.WriteAsync(cancellationToken);
-        if (resets && adoption is not null)
-            await adoption.ResetAsync(cancellationToken);
-
-        IReadOnlyList<string> purged = await ConfigurationWriter.PurgeExposedHistoryAsync(admin.Client, application.Root, cancellationToken);
-        foreach (string warning in purged.Concat(adoption?.Warnings(resets) ?? []))
-            call.Output.Warning(warning);
-        await SharedZnodes.WarnOfAccessAsync(call, admin, application, cancellationToken);
+        if (removed.Except(known.Identities.Concat(roster.Inactive), StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+            throw new CliException(ExitCodes.NotFound, $"{Identity.Describe(unknown)} is not an identity of '{known.Name}'. See 'coordination app list'.");
+        return identities.Except(removed, StringComparer.Ordinal).ToArray() is [_, ..] remaining
+            ? remaining
+            : throw CliException.Usage($"'{known.Name}' would have no identity left. First add another with --identity, and deploy it.");
     }
 }

@@ -27,10 +27,11 @@ internal sealed class AppRemoveCommand : CliCommand
         EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
         await ServerFeature.InheritedAcls.RequireAsync(call, _skipUnreachable, cancellationToken);
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
-        RegisteredApplication application = admin.Roster.FindApplication(name)
-            ?? throw new CliException(ExitCodes.NotFound, $"The application '{name}' does not exist. Run 'coordination app list' to see the names.");
+        RegisteredApplication application = admin.Roster.RequireApplication(name);
+        Person[] confined = [.. admin.Roster.People.Where(person => person.Application == name)];
+        string[] identities = [.. application.Identities, .. confined.Select(static person => person.Identity)];
         List<KnownCertificate> certificates = (await CertificateLedger.ReadAsync(admin.Client, cancellationToken))
-            .FindAll(certificate => !certificate.IsRevoked && application.Identities.Contains(certificate.Identity, StringComparer.Ordinal));
+            .FindAll(certificate => !certificate.IsRevoked && identities.Contains(certificate.Identity, StringComparer.Ordinal));
         if (certificates.Count > 0)
             await ServerFeature.Revocation.RequireAsync(call, _skipUnreachable, cancellationToken);
 
@@ -48,9 +49,13 @@ internal sealed class AppRemoveCommand : CliCommand
             call.Output.Warning(running);
         }
 
+        foreach (Person person in confined)
+            call.Output.Warning($"This also removes '{person.Name}', who has {person.DescribeAccess()}.");
         await call.ConfirmAsync($"End the access of '{name}', and {(deletesData ? "delete" : "keep")} {data}?", cancellationToken);
         await CertificateLedger.RevokeAsync(admin, certificates, cancellationToken);
         folder.Revocations.Save(certificates, call.Output);
+        foreach (Person person in confined)
+            await new PersonAccess(admin, person).RemoveAsync(cancellationToken);
         await new ApplicationZnodes(admin, application).RemoveAsync(deletesData, cancellationToken);
         call.Output.Result(
             new { Name = name, application.Root, Revoked = certificates.Count, DataDeleted = deletesData },
@@ -58,13 +63,13 @@ internal sealed class AppRemoveCommand : CliCommand
             $"{(deletesData ? "Deleted" : "Kept")} {data}.");
         await SharedZnodes.WarnOfAccessAsync(call, admin, application, cancellationToken);
         if (!deletesData && znodes is [var root, ..])
-            WarnOfGuests(call, admin, application, root);
+            WarnOfGuests(call, admin, identities, root);
         return ExitCodes.Success;
     }
 
-    private static void WarnOfGuests(Invocation call, Administration admin, RegisteredApplication application, WalkedZnode root)
+    private static void WarnOfGuests(Invocation call, Administration admin, string[] removed, WalkedZnode root)
     {
-        IEnumerable<string> expected = admin.RecordAcl.Select(Identity.Of).Concat(application.Identities);
+        IEnumerable<string> expected = admin.RecordAcl.Select(Identity.Of).Concat(removed);
         if (Identity.Describe(root.Acl.Select(Identity.Of).Except(expected, StringComparer.Ordinal)) is [_, ..] guests)
             call.Output.Warning($"The ACL of {root.Path} still admits {guests}. To end that, use 'coordination acl set'.");
     }

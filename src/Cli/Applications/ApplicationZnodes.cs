@@ -9,13 +9,14 @@ namespace Coordination.Cli.Applications;
 /// <summary>The root, the record and the services of one application.</summary>
 internal sealed class ApplicationZnodes(Administration admin, RegisteredApplication application)
 {
+    public RegisteredApplication Application => application;
+
     /// <summary>The identities of other clients that may use the root.</summary>
     public IReadOnlyList<string> Guests { get; init; } = [];
 
     public IReadOnlyList<Acl> RootAcl => AclEditor.Merge(
     [
-        .. admin.Own, .. Grant(Permissions.All), .. admin.Roster.GrantPeople(Permissions.All),
-        .. Guests.Select(static guest => Identity.Grant(guest, Permissions.All)),
+        .. admin.Own, .. admin.Roster.GrantRoot(application), .. Guests.Select(static guest => Identity.Grant(guest, Permissions.All)),
     ]);
 
     private ZnodePath Record => ApplicationRegistry.RegistryPath / application.Name;
@@ -48,7 +49,7 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
     public async Task WriteAsync(CancellationToken cancellationToken)
     {
         byte[] data = Encoding.UTF8.GetBytes(JsonText.Format(new { application.Root, application.Identities, application.Services }));
-        IReadOnlyList<Acl> readers = [.. admin.RecordAcl, .. Grant(Permissions.Read)];
+        IReadOnlyList<Acl> readers = [.. admin.Own, .. admin.Roster.GrantPeople(Permissions.Read, application.Name), .. Grant(Permissions.Read)];
         if (admin.Roster.FindApplication(application.Name) is null)
         {
             await Administration.CommitAsync(admin.Client.BeginTransaction().Create(Record, data, new() { Acl = readers }), cancellationToken);
@@ -68,10 +69,7 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
     /// <summary>Deletes the record last, so that an interrupted removal can be repeated.</summary>
     public async Task RemoveAsync(bool deletesData, CancellationToken cancellationToken)
     {
-        await admin.SaveAsync(
-            admin.Roster with { Retired = [.. admin.Roster.Retired.Union(application.Identities, StringComparer.Ordinal)] }, cancellationToken);
-        foreach (ZnodePath path in Services.Prepend(application.Root))
-            await admin.Acls.RestrictAsync(path, application.Identities, Permissions.None, cancellationToken);
+        await RetireAsync(application.Identities, cancellationToken);
         foreach (ZnodePath service in Services)
             await admin.Client.DeleteRecursiveAsync(service, includeEphemeral: true, cancellationToken);
 
@@ -84,6 +82,14 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
         }
 
         await admin.Client.DeleteAsync(Record, cancellationToken: cancellationToken);
+    }
+
+    /// <summary>Ends the access of identities to the application.</summary>
+    public async Task RetireAsync(IReadOnlyList<string> identities, CancellationToken cancellationToken)
+    {
+        await admin.SaveAsync(admin.Roster.Retire(identities), cancellationToken);
+        foreach (ZnodePath path in Services.Prepend(application.Root).Append(Record))
+            await admin.Acls.RestrictAsync(path, identities, Permissions.None, cancellationToken);
     }
 
     private IEnumerable<Acl> Grant(Permissions permissions) => application.Identities.Select(identity => Identity.Grant(identity, permissions));

@@ -15,6 +15,9 @@ internal static partial class Identity
     /// <summary>The identity of the certificate in the <c>app</c> folder that <c>init</c> writes.</summary>
     public const string InitialApplication = "x509:CN=app";
 
+    /// <summary>The identity that all certificates without a subject share.</summary>
+    public const string EmptySubject = X509;
+
     private const string X509 = "x509:";
 
     // The server compares subjects as text, so any other spelling of a valid subject would match no certificate.
@@ -28,6 +31,8 @@ internal static partial class Identity
     public static string OfName(string name) => OfSubject($"CN={name}");
 
     public static bool IsCertificate(string identity) => identity.StartsWith(X509, StringComparison.Ordinal);
+
+    public static bool AdmitsEmptySubject(Acl entry) => Of(entry) == EmptySubject && entry.Permissions != Permissions.None;
 
     public static string SubjectOf(string identity) => identity[X509.Length..];
 
@@ -43,14 +48,28 @@ internal static partial class Identity
         {
             ["digest", var user, ..] => $"digest:{user}",
             ["world", _] => "every other client",
+            ["x509", ""] => "every certificate without a subject",
             _ => identity,
         }));
 
     /// <summary>Parses certificate files, subjects, and <c>x509</c>, <c>sasl</c> or <c>digest</c> identities.</summary>
-    public static string[] Parse(Invocation call, string[]? texts) => [.. (texts ?? []).Select(text => ParseOne(call, text.Trim()))];
+    public static string[] Parse(Invocation call, string[]? texts)
+    {
+        string[] identities = ParseExisting(call, texts);
+        return Array.IndexOf(identities, EmptySubject) is >= 0 and int index
+            ? throw CliException.Usage(
+                $"'{texts![index]}' has no subject. Servers identify a client by its subject alone, so every such certificate would get access. "
+                + "Issue the certificate with a subject of its own. In cert-manager, set commonName.")
+            : identities;
+    }
+
+    /// <summary>Parses identities that lose access, which may include <see cref="EmptySubject"/>.</summary>
+    public static string[] ParseExisting(Invocation call, string[]? texts) => [.. (texts ?? []).Select(text => ParseOne(call, text.Trim()))];
 
     private static string ParseOne(Invocation call, string text)
     {
+        if (text == EmptySubject)
+            return text;
         if (text.Split(':', 2) is ["sasl" or "digest", [_, ..]])
             return Of(AclText.Parse([$"{text}:r"])[0]);
         if (text.Length > 0 && File.Exists(call.ResolveFile(text)))

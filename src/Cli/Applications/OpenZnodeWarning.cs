@@ -1,6 +1,6 @@
-using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Applications;
 
@@ -38,45 +38,32 @@ internal static class OpenZnodeWarning
 
         CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
         await client.SyncAsync(ZnodePath.Root, cancellationToken);
-        HashSet<ZnodePath> protectedPaths = [];
-        await foreach ((ZnodePath path, bool? isOpen) in ReadAll(paths.SelectMany(AncestorsOf).Distinct()).WithCancellation(cancellationToken))
+        var acls = new AclTree(client);
+        await acls.LoadAsync(paths.SelectMany(AncestorsOf), cancellationToken);
+        List<(ZnodePath Path, ZnodePath Ancestor)> candidates = [];
+        foreach (ZnodePath path in paths.Where(static path => !path.IsRoot))
         {
-            if (isOpen == false)
-                protectedPaths.Add(path);
+            if (await acls.FindAsync(path.Parent, cancellationToken) is { IsOpen: false } above)
+                candidates.Add((path, above.Owner));
         }
 
-        IEnumerable<ZnodePath> candidates = paths.Where(path => AncestorsOf(path).Any(protectedPaths.Contains));
-        await foreach ((ZnodePath path, bool? isOpen) in ReadAll(candidates).WithCancellation(cancellationToken))
+        // The first candidate is usually open, so read their ACLs in groups.
+        foreach ((ZnodePath Path, ZnodePath Ancestor)[] group in candidates.Chunk(256))
         {
-            if (isOpen == true)
-                return (path, AncestorsOf(path).First(protectedPaths.Contains));
+            await acls.LoadAsync(group.Select(static candidate => candidate.Path), cancellationToken);
+            foreach ((ZnodePath path, ZnodePath ancestor) in group)
+            {
+                if (await acls.GetStoredAsync(path, cancellationToken) is { } own && AclTree.IsOpen(own))
+                    return (path, ancestor);
+            }
         }
 
         return null;
-
-        IAsyncEnumerable<(ZnodePath, bool?)> ReadAll(IEnumerable<ZnodePath> all) =>
-            SubtreeWalker.PipelineAsync(all, async path => (path, await IsOpenAsync(client, path, cancellationToken)));
     }
 
     private static IEnumerable<ZnodePath> AncestorsOf(ZnodePath path)
     {
         while (!path.IsRoot)
             yield return path = path.Parent;
-    }
-
-    private static async Task<bool?> IsOpenAsync(CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await client.GetAclAsync(path, cancellationToken)).Entries.SequenceEqual(Acl.Open);
-        }
-        catch (AccessDeniedException)
-        {
-            return false;
-        }
-        catch (ZnodeNotFoundException)
-        {
-            return null;
-        }
     }
 }

@@ -1,24 +1,25 @@
 using System.CommandLine;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Applications;
 
 /// <summary>A protection that holds only if every member enforces it, because a client can connect to any of them.</summary>
-internal sealed class ServerFeature(string name, string metric, Func<string, bool> isOn, string advice)
+internal sealed class ServerFeature(string name, Func<EnsembleServer, bool> isEnforcedBy, string advice)
 {
     public static ServerFeature InheritedAcls { get; } = new(
-        "inherited ACLs", "zk_inherit_acls", static value => value == "1",
+        "inherited ACLs", AclTree.IsInheritedOn,
         "Every member needs Coordination 0.3.0 or later with coordination.inheritAcls=true, and mntr in 4lw.commands.whitelist.");
 
     public static ServerFeature Revocation { get; } = new(
-        "certificate revocation", "zk_revoked_certificates", static _ => true,
+        "certificate revocation", static server => server.Metrics.ContainsKey("zk_revoked_certificates"),
         "Every member needs Coordination 0.3.0 or later without coordination.ignoreRevocations, and mntr in 4lw.commands.whitelist.");
 
     public string Advice => advice;
 
     public static Option<bool> SkipUnreachableOption() =>
-        ZnodeOptions.Flag("--skip-unreachable", "Continue although a member is down, so that its settings cannot be checked.");
+        ZnodeOptions.Flag("--skip-unreachable", "Continue although a member is down or not in --server, so that its settings cannot be checked.");
 
     /// <summary>Returns the status of the servers, with the metrics that <see cref="NotEnforcing"/> needs.</summary>
     public static async Task<EnsembleStatus> ReadStatusAsync(Invocation call, CancellationToken cancellationToken)
@@ -28,9 +29,19 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
         return await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
     }
 
+    /// <summary>Returns the ids of the members that did not answer, if the connection string leaves out at least one.</summary>
+    public static long[] LeftOut(EnsembleStatus status)
+    {
+        long[] members = [.. status.Configuration?.Members.Select(static member => member.Id) ?? []];
+        long[] silent = Array.FindAll(members, id => !status.Servers.Any(server => server.Id == id));
+
+        // A server that is down cannot tell its id, so it may be one of the members that seem to be left out.
+        return silent.Length > status.Servers.Count(static server => server is { Problem: not null, Id: null }) ? silent : [];
+    }
+
     /// <summary>Returns the addresses of the servers that answered, and did not confirm that they enforce this feature.</summary>
     public string[] NotEnforcing(EnsembleStatus status) =>
-        [.. status.Servers.Where(server => server.Problem is null && !IsEnforcedBy(server)).Select(static server => server.Address)];
+        [.. status.Servers.Where(server => server.Problem is null && !isEnforcedBy(server)).Select(static server => server.Address)];
 
     /// <summary>Throws unless every member confirms the feature, including the members that the connection string leaves out.</summary>
     public async Task<EnsembleStatus> RequireAsync(Invocation call, Option<bool> skipUnreachable, CancellationToken cancellationToken)
@@ -39,17 +50,18 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
         if (NotEnforcing(status) is [_, ..] servers)
             throw Refusal($"{string.Join(", ", servers)} does not enforce {name}, or does not report it. {advice}");
 
-        EnsembleServer[] down = [.. status.Servers.Where(static server => server.Problem is not null)];
-        long[] unlisted = [.. status.Configuration?.Members.Select(static member => member.Id) ?? []];
-        unlisted = Array.FindAll(unlisted, id => !status.Servers.Any(server => server.Id == id));
+        if (LeftOut(status) is [_, ..] leftOut)
+        {
+            string problem = $"Cannot check whether member {string.Join(", ", leftOut)} enforces {name}.";
+            if (!call.Get(skipUnreachable))
+                throw Refusal($"{problem} Name every member in --server or the context, or pass {skipUnreachable.Name}.");
+            call.Output.Warning($"{problem} Run 'coordination doctor' against each.");
+        }
 
-        // A server that is down cannot tell its id, so it may be one of the members that seem to be left out.
-        if (unlisted.Length > down.Count(static server => server.Id is null))
-            throw Refusal($"Cannot check whether member {string.Join(", ", unlisted)} enforces {name}. Name every member in --server or the context.");
         if (status.Configuration is null && !status.Servers.Any(static server => server.Role == ServerRole.Standalone))
             throw Refusal($"Cannot read the list of members, to check that each enforces {name}. Run 'coordination status'.");
 
-        foreach (EnsembleServer server in down)
+        foreach (EnsembleServer server in status.Servers.Where(static server => server.Problem is not null))
         {
             string problem = $"Cannot check whether {server.Address} enforces {name}. {server.Problem}";
             if (!call.Get(skipUnreachable))
@@ -61,6 +73,4 @@ internal sealed class ServerFeature(string name, string metric, Func<string, boo
     }
 
     private static CliException Refusal(string reason) => new(ExitCodes.Rejected, $"{reason} Nothing was changed.");
-
-    private bool IsEnforcedBy(EnsembleServer server) => server.Metrics.TryGetValue(metric, out string? value) && isOn(value);
 }

@@ -87,7 +87,11 @@ internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> k
         await CertificateLedger.ProtectAsync(admin, cancellationToken);
     }
 
-    public async Task<IReadOnlyList<Acl>> ReadRootAclAsync(CancellationToken cancellationToken) =>
+    /// <summary>Whether the ACL of <c>/</c> names the identity, or is about to.</summary>
+    public async Task<bool> AdmitsAsync(string identity, CancellationToken cancellationToken) =>
+        (await ReadRootAclAsync(cancellationToken)).Select(Identity.Of).Concat(keepingAccess).Contains(identity, StringComparer.Ordinal);
+
+    private async Task<IReadOnlyList<Acl>> ReadRootAclAsync(CancellationToken cancellationToken) =>
         (await admin.Client.GetAclAsync(ZnodePath.Root, cancellationToken)).Entries;
 
     private async Task<bool> HasRegistryAsync(CancellationToken cancellationToken) =>

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Backup;
@@ -12,6 +13,10 @@ namespace Coordination.Cli.Backups;
 /// </summary>
 internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOnlyList<StorageOptions> targets)
 {
+    public const string PastAccess =
+        "Applications and people get the access that they had in the backup. Check 'coordination doctor' and 'coordination cert list', "
+        + "and repeat any later change of access.";
+
     /// <summary>
     /// How long <c>--join</c> accepts the snapshot that a restore wrote. After that, the restored ensemble has probably issued newer
     /// fencing tokens, which members set up from that snapshot could repeat. The snapshot is then treated as an ordinary backup.
@@ -190,6 +195,8 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
 
     private void Warn(int epoch, PastState past, string[] silent)
     {
+        if (past.State.Tree.Find(ApplicationRegistry.RegistryPath.Value) is not null)
+            call.Output.Warning(PastAccess);
         if (ChecksOldEnsemble)
         {
             call.Output.Note(silent.Length > 0

@@ -16,12 +16,15 @@ internal sealed class RestoreCommand : CliCommand
 
     private readonly Option<bool> _overwrite = new("--overwrite")
     {
-        Description = "Move the existing data of a --data-dir aside, or replace the values and ACLs of existing znodes in a --subtree.",
+        Description = "Move the existing data of a --data-dir aside, or replace existing znodes in a --subtree. Applications keep today's access.",
     };
 
     private readonly Option<string> _subtree = Text("--subtree", "path", "Put this subtree back into the running ensemble.");
     private readonly Option<string> _into = Text("--into", "path", "With --subtree: restore it under this path instead.");
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "With --subtree: only show what would change." };
+    private readonly Option<bool> _restoreAcls =
+        ZnodeOptions.Flag("--restore-acls", "With --subtree: also bring back the past access of applications and people.");
+
     private readonly Option<bool> _noCounters = SequenceCounters.CreateSkipOption();
     private readonly Option<string[]> _configurations = new("--config")
     {
@@ -65,7 +68,7 @@ internal sealed class RestoreCommand : CliCommand
         "--subtree only reads the source, so its server can keep running. --config and --data-dir start a new history: stop the old "
         + "ensemble first. A time without an offset is local time.";
 
-    private Option[] SubtreeOptions => [_into, _dryRun, _noCounters];
+    private Option[] SubtreeOptions => [_into, _dryRun, _restoreAcls, _noCounters];
 
     private Option[] TargetOptions => [_configurations, _dataDirectories];
 
@@ -91,7 +94,11 @@ internal sealed class RestoreCommand : CliCommand
 
             // Load the source first, because a busy server may be about to purge its files.
             PastState past = await FindSource(call).LoadAsync(call, point, cancellationToken);
-            SubtreeRestore subtreeRestore = new(call, past, call.Get(_overwrite), call.Get(_dryRun)) { SkipsCounters = call.Get(_noCounters) };
+            SubtreeRestore subtreeRestore = new(call, past, call.Get(_overwrite), call.Get(_dryRun))
+            {
+                SkipsCounters = call.Get(_noCounters),
+                RestoresAcls = call.Get(_restoreAcls),
+            };
             await subtreeRestore.RunAsync(from, into, cancellationToken);
             return ExitCodes.Success;
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Cli.Applications;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -9,7 +10,8 @@ namespace Coordination.Cli.Backups;
 
 /// <summary>Compares a backed-up subtree with the running ensemble, and lists the writes that restore it. It never deletes.</summary>
 /// <param name="overwrite">Whether an existing znode is reset to its backed-up value and ACL.</param>
-internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, bool overwrite)
+/// <param name="access">The access that must stay, or null to restore ACLs as they were.</param>
+internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, bool overwrite, CurrentAccess? access)
 {
     private const int ReadsInFlight = 64;
 
@@ -33,7 +35,10 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>Existing znodes that differ from the backup but will not be changed.</summary>
     public List<ZnodePath> Kept { get; } = [];
 
-    /// <summary>The number of znodes whose value and ACL already match the backup.</summary>
+    /// <summary>Znodes whose past ACL or record is not restored, so that today's access stays.</summary>
+    public HashSet<ZnodePath> KeptAccess { get; } = [];
+
+    /// <summary>The number of znodes that need no change.</summary>
     public int Unchanged { get; private set; }
 
     /// <summary>The number of ephemeral znodes in the backup, which are not restored.</summary>
@@ -95,6 +100,12 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
         Queue<(PastZnode Past, ZnodePath Path)> missing = new([(top, path)]);
         while (missing.TryDequeue(out (PastZnode Past, ZnodePath Path) next))
         {
+            if (access?.IsRetiredRecord(next.Path, next.Past.Data.Span) == true)
+            {
+                KeptAccess.Add(next.Path);
+                continue;
+            }
+
             Writes.Add(CreateOf(next.Past, next.Path));
             EnqueueChildren(next.Past, next.Path, missing);
         }
@@ -109,17 +120,22 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
             return;
         }
 
-        Acl[] acl = tree.Acls.Get(past.AclId);
+        (bool keepsValue, bool keepsAcl) = (access?.KeepsValue(path) == true, access?.KeepsAcl(path) == true);
+        IReadOnlyList<Acl> acl = keepsAcl ? tree.Acls.Get(past.AclId) : AclOf(past, path);
         (bool hasSameValue, bool hasSameAcl) = (current.Value.Span.SequenceEqual(past.Data.Span), current.Acl.ToHashSet().SetEquals(acl));
-        if (hasSameValue && hasSameAcl)
+        if ((keepsValue && !hasSameValue) || (keepsAcl && !hasSameAcl))
+            KeptAccess.Add(path);
+
+        (bool needsValue, bool needsAcl) = (!hasSameValue && !keepsValue, !hasSameAcl && !keepsAcl);
+        if (!needsValue && !needsAcl)
             Unchanged++;
         else
             (overwrite ? Overwritten : Kept).Add(path);
 
-        if (overwrite && !hasSameValue)
+        if (overwrite && needsValue)
             Writes.Add(new BatchedWrite(WriteKind.Set, path, past.Data.Span.ToArray()));
-        if (overwrite && !hasSameAcl)
-            Acls.Add((path, acl));
+        if (overwrite && needsAcl)
+            Acls.Add((path, [.. acl]));
         EnqueueChildren(past, path, _toCompare);
     }
 
@@ -151,12 +167,14 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
             Counters.Add(path, number);
     }
 
+    private IReadOnlyList<Acl> AclOf(PastZnode past, ZnodePath path) => access?.Adjust(path, tree.Acls.Get(past.AclId)) ?? tree.Acls.Get(past.AclId);
+
     private BatchedWrite CreateOf(PastZnode past, ZnodePath path)
     {
         long owner = past.Stat.EphemeralOwner;
         return new BatchedWrite(WriteKind.Create, path, past.Data.Span.ToArray(), Options: new CreateOptions
         {
-            Acl = tree.Acls.Get(past.AclId),
+            Acl = AclOf(past, path),
             Kind = owner == ZnodeOwner.Container ? CreateKind.Container : CreateKind.Persistent,
             TimeToLive = ZnodeOwner.IsTimeToLive(owner) ? TimeSpan.FromMilliseconds(ZnodeOwner.TimeToLiveOf(owner)) : null,
         });

@@ -2,6 +2,7 @@ using Coordination.Cli.Applications;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Tree;
 using PastZnode = Coordination.Server.Tree.Znode;
@@ -18,6 +19,9 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
     /// <summary>Whether to skip raising the parents' sequence counters above the numbers of the restored znodes.</summary>
     public bool SkipsCounters { get; init; }
 
+    /// <summary>Whether past ACLs and application records replace today's access.</summary>
+    public bool RestoresAcls { get; init; }
+
     /// <param name="from">The subtree's path in the backup, relative to the connection's chroot.</param>
     /// <param name="into">The destination path in the running ensemble.</param>
     public async Task RunAsync(ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
@@ -26,11 +30,12 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
         PastZnode top = FindTop(OnServer(chroot, from));
         RequireOrdinary(OnServer(chroot, into));
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        CurrentAccess? access = RestoresAcls ? null : await CurrentAccess.ReadAsync(call, cancellationToken);
 
         (List<ZnodePath> created, HashSet<ZnodePath> overwritten) = ([], []);
         for (int attempt = 1; ; attempt++)
         {
-            SubtreePlan plan = await PlanAsync(client, top, from, into, cancellationToken);
+            SubtreePlan plan = await PlanAsync(client, access, top, from, into, cancellationToken);
             ZnodePath[] creates = [.. plan.Writes.Where(static write => write.Kind == WriteKind.Create).Select(static write => write.Path)];
             await plan.Counters.CompareAsync(client, creates, cancellationToken);
             plan.Counters.Confirm(call, SkipsCounters);
@@ -43,6 +48,9 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
                 if (!isDryRun)
                     await ApplyAsync(client, plan, cancellationToken);
                 Report(into, plan, created.Distinct().Count(), overwritten.Count);
+                access?.Report();
+                if (access is null && created.Concat(overwritten).Any(path => OnServer(chroot, path) == ApplicationRegistry.RegistryPath.Value))
+                    call.Output.Warning(FullRestore.PastAccess);
                 await OpenZnodeWarning.WarnAsync(call, isDryRun ? [] : created, cancellationToken);
                 return;
             }
@@ -81,12 +89,12 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
     }
 
     private async Task<SubtreePlan> PlanAsync(
-        CoordinationClient client, PastZnode top, ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
+        CoordinationClient client, CurrentAccess? access, PastZnode top, ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
     {
         // Sync before comparing. A lagging server could still show deleted znodes, and the restore would then skip them.
         using ProgressLine progress = call.Output.Progress("Comparing");
         await client.SyncAsync(into, cancellationToken);
-        SubtreePlan plan = new(client, past.State.Tree, overwrite);
+        SubtreePlan plan = new(client, past.State.Tree, overwrite, access);
         if (from == into)
             await plan.AddAncestorsAsync(top, into, cancellationToken);
         else if (!into.IsRoot && await client.ExistsAsync(into.Parent, cancellationToken) is null)
@@ -97,8 +105,8 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
 
     private async Task ConfirmReadersAsync(SubtreePlan plan, ZnodePath source, ZnodePath target, CancellationToken cancellationToken)
     {
-        var exposure = new CopyExposure(call, await call.Connection.GetSettingsAsync(cancellationToken));
-        List<(ZnodePath Path, GoverningAcl Source)> values = [];
+        CopyExposure exposure = await CopyExposure.CreateAsync(call, cancellationToken);
+        List<(ZnodePath Path, EffectiveAcl Source)> values = [];
         foreach (BatchedWrite write in plan.Writes)
         {
             if (write.Kind == WriteKind.Create)
@@ -107,8 +115,10 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
                 continue;
 
             ZnodePath original = write.Path == target ? source : source.Child(write.Path.Value[(target.IsRoot ? 0 : target.Value.Length)..]);
-            if (InheritedBy(exposure.OnServer(original)) is { IsPublic: false } inherited)
-                values.Add((write.Path, inherited));
+            EffectiveAcl governing = PastAclOf(exposure.OnServer(original));
+            bool takesAclAlong = governing.Owner == exposure.OnServer(original) && !plan.KeptAccess.Contains(write.Path);
+            if (!governing.IsPublic && !takesAclAlong)
+                values.Add((write.Path, governing));
         }
 
         foreach ((ZnodePath path, Acl[] acl) in plan.Acls)
@@ -119,19 +129,19 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             await exposure.ConfirmAsync(values, isDryRun, cancellationToken);
     }
 
-    /// <returns>The ACL that a backed-up znode inherited, or null if it had its own or none.</returns>
-    private GoverningAcl? InheritedBy(ZnodePath serverPath)
+    /// <summary>Finds the ACL that governed a znode in the backup.</summary>
+    private EffectiveAcl PastAclOf(ZnodePath serverPath)
     {
         ZnodePath owner = serverPath;
         for (PastZnode? next = past.State.Tree.Find(serverPath.Value); next is { } znode; next = znode.Parent)
         {
             Acl[] acl = past.State.Tree.Acls.Get(znode.AclId);
             if (!acl.SequenceEqual(Acl.Open))
-                return owner == serverPath ? null : new(owner, acl);
+                return new(owner, acl);
             owner = owner.IsRoot ? owner : owner.Parent;
         }
 
-        return null;
+        return EffectiveAcl.None;
     }
 
     private async Task ApplyAsync(CoordinationClient client, SubtreePlan plan, CancellationToken cancellationToken)
@@ -161,6 +171,7 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
                 Overwritten = overwritten,
                 plan.Unchanged,
                 Kept = plan.Kept.Select(static kept => kept.Value),
+                KeptAccess = plan.KeptAccess.Select(static kept => kept.Value),
                 SkippedEphemeral = plan.Ephemeral,
             },
             Invariant($"{(isDryRun ? "Would restore" : "Restored")} {path} as of {past.Point}: {created:N0} created, {overwritten:N0} overwritten, ")
@@ -172,6 +183,13 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             call.Output.Warning(overwrite
                 ? $"These znodes are now ephemeral, so they and their past children were not restored: {paths}"
                 : $"These znodes exist with another value or ACL, and were kept. Pass --overwrite to replace them: {paths}");
+        }
+
+        if (overwrite && plan.KeptAccess.Count > 0)
+        {
+            call.Output.Warning(
+                $"Today's access stays, and differs from the backup at {ZnodeOptions.Some([.. plan.KeptAccess.Select(static kept => kept.Value)])}. "
+                + "To bring back the past access, pass --restore-acls.");
         }
 
         if (created > 0)

@@ -8,8 +8,11 @@ namespace Coordination.Cli.Certificates;
 internal sealed class CertIssueCommand : CliCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "A person's name, or member-N for a member." };
-    private readonly Option<bool> _readOnly = ZnodeOptions.Flag("--read-only", "The person may read all applications, including their secrets.");
-    private readonly Option<bool> _full = ZnodeOptions.Flag("--full", "The person may also change all applications' data.");
+    private readonly Option<bool> _readOnly = ZnodeOptions.Flag("--read-only", "The person may read all applications, or the one in --app, including secrets.");
+    private readonly Option<bool> _full = ZnodeOptions.Flag("--full", "The person may also change that data.");
+    private readonly Option<string> _identity =
+        new("--identity") { Description = "Use the person's certificate from your own authority, instead of issuing one.", HelpName = "subject|file" };
+
     private readonly Option<string[]> _hosts = new("--host") { Description = "A member's host name or address. You can repeat it.", HelpName = "host" };
     private readonly Option<string[]> _keepAccess = SharedZnodes.KeepAccessOption();
     private readonly Option<bool> _skipUnreachable = ServerFeature.SkipUnreachableOption();
@@ -18,17 +21,22 @@ internal sealed class CertIssueCommand : CliCommand
     public CertIssueCommand()
         : base(
             "issue", "Issue a certificate for a person or a member.",
-            "coordination cert issue ann --read-only", "coordination cert issue member-4 --host zk4.example")
+            "coordination cert issue ann --read-only", "coordination cert issue bob --full --app billing",
+            "coordination cert issue member-4 --host zk4.example")
     {
-        AddAll([_name, _readOnly, _full, _hosts, _keepAccess, _skipUnreachable, .. _folder.All]);
+        AddAll([_name, _readOnly, _full, _identity, _hosts, _keepAccess, _skipUnreachable, .. _folder.All]);
         AddYesOption();
     }
 
-    public override string Remarks => "An application gets its certificate from 'coordination app add'.";
+    public override string Remarks =>
+        "Repeat the command to replace a person's access. An application gets its certificate from 'coordination app add'.";
+
+    /// <summary>The options that each select a kind of certificate.</summary>
+    private Option[] Kinds => [_readOnly, _full, _hosts];
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ZnodeOptions.RejectCombination(call, _readOnly, _full, _hosts);
+        ZnodeOptions.RejectCombination(call, Kinds);
         string name = call.Get(_name);
         EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
         if (call.Get(_readOnly) || call.Get(_full))
@@ -37,6 +45,7 @@ internal sealed class CertIssueCommand : CliCommand
             return ExitCodes.Success;
         }
 
+        RefusePersonOptions(call);
         string[] hosts = [.. (call.Get(_hosts) ?? []).SelectMany(EnsemblePlan.ParseHostList).SelectMany(EnsemblePlan.NamesOf)];
         if (hosts.Length == 0 || !HolderName.IsMember(name))
         {
@@ -50,46 +59,83 @@ internal sealed class CertIssueCommand : CliCommand
         if (CertificateFile.TryDescribe(file)?.Identity == Identity.OfName(name))
             await call.ConfirmAsync($"{name} already has a certificate. Replace it with one for only {string.Join(", ", hosts)}?", cancellationToken);
         KnownCertificate certificate = CertificateIssuer.ReplaceUnrecorded(file, authority.Issue($"CN={name}", hosts));
-        Report(call, certificate, file, context: null, "Copy it into the member's configuration directory.");
+        Report(call, certificate.Identity, certificate, file, context: null, "Copy it into the member's configuration directory.");
         return ExitCodes.Success;
+    }
+
+    /// <summary>A chroot looks as if it confined the person. One from a context or a variable serves other commands too, so it only warns.</summary>
+    private static async Task CheckChrootAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        const string Problem = "The chroot in the connection string does not confine the person. To do that, pass --app.";
+        if (call.Connection.Application is not null)
+            return;
+        if (call.Connection.Request.Flags.HasChroot)
+            throw CliException.Usage($"{Problem} For access to all applications, leave out the chroot.");
+        if ((await call.Connection.GetSettingsAsync(cancellationToken)).HasChroot)
+            call.Output.Warning(Problem);
+    }
+
+    private void RefusePersonOptions(Invocation call)
+    {
+        if (call.Get(_identity) is not null)
+            throw CliException.Usage("--identity applies only to a person, with --read-only or --full.");
     }
 
     private async Task IssueForPersonAsync(Invocation call, EnsembleFolder folder, string name, CancellationToken cancellationToken)
     {
         HolderName.RequireValid(name);
+        await CheckChrootAsync(call, cancellationToken);
         await ServerFeature.InheritedAcls.RequireAsync(call, _skipUnreachable, cancellationToken);
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
         Person? known = admin.Roster.FindPerson(name);
-        var person = new Person(name, known?.Identity ?? admin.Roster.NewIdentity(name), call.Get(_full));
-        string[] keepingAccess = Identity.Parse(call, call.Get(_keepAccess));
-        var shared = new SharedZnodes(admin, keepingAccess);
-        if (known is null)
-        {
-            admin.Roster.RequireUnused(name, [person.Identity]);
-            admin.RequireOrdinary(person.Identity);
-            IEnumerable<string> clients = (await shared.ReadRootAclAsync(cancellationToken)).Select(Identity.Of).Concat(keepingAccess);
-            if (clients.Contains(person.Identity, StringComparer.Ordinal))
-                throw new CliException(ExitCodes.Conflict, $"{person.Identity} already identifies a client in the ACL of /. Choose another name.");
-        }
+        string identity = ParseIdentity(call) ?? known?.Identity ?? admin.Roster.NewIdentity(name);
+        var person = new Person(name, identity, call.Get(_full), call.Connection.Application);
+        var access = new PersonAccess(admin, person);
+        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
+        List<string> consequences = await access.PlanAsync(shared, cancellationToken);
 
-        var files = new ClientFiles(folder, folder.PersonFile(name));
+        string chroot = person.Application is null ? "" : admin.Roster.RequireApplication(person.Application).Root.Value;
+        var files = new ClientFiles(folder, folder.PersonFile(name)) { Servers = folder.Servers with { Server = folder.Servers.Server + chroot } };
         await files.PrepareAsync(application: null);
-        using CertificateAuthority authority = await folder.OpenClientAuthorityAsync(cancellationToken);
-        List<string> consequences = await shared.PlanAsync(cancellationToken);
-        string access = person.IsFull ? "full" : "read-only";
-        if (known is not null && known != person)
-            consequences.Add($"'{name}' already exists. All certificates with this name get {access} access.");
-        await call.ConfirmConsequencesAsync(consequences, $"Give '{name}' {access} access?", cancellationToken);
+
+        // Changing a person's access must work without an authority, which an ensemble from the chart never has.
+        bool issues = call.Get(_identity) is null && person.IsIssued && (known is null || folder.HasAuthority);
+        if (issues && !folder.HasAuthority)
+            call.Output.Note("If the person has a certificate from your own authority, pass it as --identity.");
+        using CertificateAuthority? authority = issues ? await folder.OpenClientAuthorityAsync(cancellationToken) : null;
+        await call.ConfirmConsequencesAsync(consequences, $"Give '{name}' {person.DescribeAccess()}?", cancellationToken);
 
         await shared.ApplyAsync(cancellationToken);
-        await new PersonAccess(admin, person).GrantAsync(cancellationToken);
+        await access.GrantAsync(cancellationToken);
         files.Write();
-        KnownCertificate certificate = await CertificateIssuer.EnsureAsync(admin, authority, person.Identity, files.Certificate, cancellationToken);
-        Report(call, certificate, files.Certificate, files.Context,
-            $"It gives {access} access. Hand over its folder, to use with --context context.json.");
+        KnownCertificate? certificate =
+            authority is null ? null : await CertificateIssuer.EnsureAsync(admin, authority, identity, files.Certificate, cancellationToken);
+        Report(call, identity, certificate, files.Certificate, files.Context,
+            $"It gives {person.DescribeAccess()}. Hand over its folder, to use with --context context.json.");
     }
 
-    private void Report(Invocation call, KnownCertificate certificate, string file, string? context, string advice) => call.Output.Result(
-        new { Name = call.Get(_name), certificate.Identity, certificate.Key, Expires = Formats.Time(certificate.Expires), File = file, Context = context },
-        $"The certificate in {file} is valid until {Formats.Date(certificate.Expires)}.", advice);
+    private string? ParseIdentity(Invocation call)
+    {
+        string? identity = call.Get(_identity) is { } text ? Identity.Parse(call, [text])[0] : null;
+        return identity is null || Identity.IsCertificate(identity)
+            ? identity
+            : throw CliException.Usage("A person's --identity must be a certificate file or a subject.");
+    }
+
+    private void Report(Invocation call, string identity, KnownCertificate? certificate, string file, string? context, string advice) =>
+        call.Output.Result(
+            new
+            {
+                Name = call.Get(_name),
+                Identity = identity,
+                certificate?.Key,
+                Expires = certificate is null ? null : Formats.Time(certificate.Expires),
+                File = file,
+                Context = context,
+                Application = context is null ? null : call.Connection.Application,
+            },
+            certificate is null
+                ? $"No certificate was issued. The context expects the one of {identity}, with its private key, in {file}."
+                : $"The certificate in {file} is valid until {Formats.Date(certificate.Expires)}.",
+            advice);
 }

@@ -18,22 +18,27 @@ internal sealed class CertListCommand : CliCommand
     {
         EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
         CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
-        var holders = new Holders(folder, await Roster.ReadAsync(client, cancellationToken));
+        Roster roster = await Roster.ReadAsync(client, cancellationToken);
+        var holders = new Holders(folder, roster);
         List<KnownCertificate> all = await CertificateLedger.ReadAsync(client, holders.All.Select(static holder => holder.File), cancellationToken);
         Row[] rows =
         [
             .. from series in all.GroupBy(static certificate => certificate.Identity, StringComparer.Ordinal)
                 .OrderBy(static g => g.Key, StringComparer.Ordinal)
                let holder = holders.Of(series.Key)
+               let application = roster.People.FirstOrDefault(person => person.Identity == series.Key)?.Application
                let newest = series.LastOrDefault(static certificate => certificate.IsValid)
                from certificate in series
                select new Row(
-                   holder.Name, holder.Role, holder.Identity, StateOf(certificate, newest), Formats.Time(certificate.Expires), certificate.Key),
+                   holder.Name, holder.Role, holder.Identity, StateOf(certificate, newest), Formats.Time(certificate.Expires), certificate.Key,
+                   application),
         ];
         if (call.Json)
             call.Output.Json(rows);
         else
             call.Output.Table(["Name", "Role", "State", "Expires", "Key"], rows.Select(ToCells));
+        foreach (Person person in roster.People.Where(person => !all.Exists(certificate => certificate.Identity == person.Identity && certificate.IsValid)))
+            call.Output.Note($"'{person.Name}' has {person.DescribeAccess()}, with any valid certificate of {person.Identity}. The tool knows none.");
         folder.Revocations.WarnOfUndone(all, call.Output);
         return ExitCodes.Success;
     }
@@ -45,11 +50,11 @@ internal sealed class CertListCommand : CliCommand
         _ => certificate == newest ? "current" : "previous",
     };
 
-    private static string?[] ToCells(Row row) =>
-    [
-        row.Name, row.Role == HolderRole.ReadOnly ? "read-only" : row.Role.ToString().ToLowerInvariant(), row.State, row.Expires.Split('T')[0],
-        row.Key[..ShownKeyLength],
-    ];
+    private static string?[] ToCells(Row row)
+    {
+        string role = row.Role == HolderRole.ReadOnly ? "read-only" : row.Role.ToString().ToLowerInvariant();
+        return [row.Name, row.Application is null ? role : $"{role} ({row.Application})", row.State, row.Expires.Split('T')[0], row.Key[..ShownKeyLength]];
+    }
 
-    private sealed record Row(string Name, HolderRole Role, string Identity, string State, string Expires, string Key);
+    private sealed record Row(string Name, HolderRole Role, string Identity, string State, string Expires, string Key, string? Application);
 }

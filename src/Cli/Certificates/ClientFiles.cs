@@ -15,6 +15,9 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
 
     private readonly Dictionary<string, string> _changed = new(StringComparer.Ordinal);
 
+    /// <summary>The settings with which this client reaches the servers.</summary>
+    public ConnectionContext Servers { get; init; } = ensemble.Servers;
+
     public string Certificate => certificate;
 
     public string Folder => Path.GetDirectoryName(certificate)!;
@@ -27,13 +30,13 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
     public async Task PrepareAsync(RegisteredApplication? application)
     {
         bool hasCertificate = application?.Identities.Any(Identity.IsCertificate) ?? true;
-        if (hasCertificate && ensemble.Servers.Tls != true)
+        if (hasCertificate && Servers.Tls != true)
             throw CliException.Usage("A certificate needs TLS. Connect to the servers' secure port, or give an application another --identity.");
 
-        ConnectionContext context = ensemble.Servers with
+        ConnectionContext context = Servers with
         {
-            Server = ensemble.Servers.Server + application?.Root.Value,
-            TlsCa = ensemble.Servers.TlsCa is null ? null : RootsName,
+            Server = Servers.Server + application?.Root.Value,
+            TlsCa = Servers.TlsCa is null ? null : RootsName,
             TlsCert = hasCertificate ? Path.GetFileName(certificate) : null,
         };
 
@@ -42,7 +45,7 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
         Prepare(Context, ContextFile.Format(context));
 
         // Copy only the certificates, because the administrator's file may also contain a private key.
-        if (ensemble.Servers.TlsCa is { } roots)
+        if (Servers.TlsCa is { } roots)
             _changed[Path.Combine(Folder, RootsName)] = CertificateFile.ReadAll(roots).ExportCertificatePems() + "\n";
         if (application is null)
             return;

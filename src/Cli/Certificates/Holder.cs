@@ -33,7 +33,8 @@ internal sealed class Holders(EnsembleFolder folder, Roster roster)
            where identity is not null
            select new Holder(application.Name, HolderRole.Application, identity, folder.ApplicationFile(application.Name)),
         .. from person in roster.People
-           select new Holder(person.Name, person.IsFull ? HolderRole.Full : HolderRole.ReadOnly, person.Identity, folder.PersonFile(person.Name)),
+           let file = person.IsIssued ? folder.PersonFile(person.Name) : null
+           select new Holder(person.Name, person.IsFull ? HolderRole.Full : HolderRole.ReadOnly, person.Identity, file),
     ];
 
     public Holder Named(string name) => All.FirstOrDefault(holder => holder.Name == name) ?? Of(Identity.OfName(name));

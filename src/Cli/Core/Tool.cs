@@ -32,6 +32,7 @@ internal static class Tool
                 CurrentPath = shell?.CurrentPath ?? "/",
                 InShell = shell is not null,
             };
+            IgnoredOptions.Check(call);
             return await RunCommandAsync(command, call, interrupted.Token);
         }
         catch (OperationCanceledException) when (interrupted.IsCancellationRequested)

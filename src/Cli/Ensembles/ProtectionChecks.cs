@@ -15,6 +15,7 @@ internal sealed class ProtectionChecks(ICoordinationClient client, EnsembleStatu
     private const string SharedIdentity = "x509:CN=app";
     private const int MaxSubtrees = 30;
 
+    private readonly AclTree _acls = new(client);
     private readonly string[] _notInheriting = ServerFeature.InheritedAcls.NotEnforcing(status);
 
     public bool AllInherit => _notInheriting.Length == 0;
@@ -108,14 +109,16 @@ internal sealed class ProtectionChecks(ICoordinationClient client, EnsembleStatu
 
     private async Task<bool> ApplicationMayAsync(Permissions permission, ZnodePath path, CancellationToken cancellationToken)
     {
-        if (await NearestAcl.FindAsync(client, path, cancellationToken) is not { } acl)
-            return await client.ExistsAsync(path, cancellationToken) is not null;
-        if (acl.Path != path && !AllInherit)
+        if (await _acls.GetStoredAsync(path, cancellationToken) is null)
+            return false;
+
+        EffectiveAcl acl = await _acls.FindAsync(path, cancellationToken);
+        if (acl.Owner != path && !AllInherit)
             return true;
 
         // With the admin permission, a client can grant itself any other.
         Permissions sufficient = permission | Permissions.Admin;
-        return (acl.Entries ?? []).Any(entry => (entry.Permissions & sufficient) != Permissions.None && IsApplication($"{entry.Scheme}:{entry.Id}"));
+        return acl.Entries.Any(entry => (entry.Permissions & sufficient) != Permissions.None && IsApplication($"{entry.Scheme}:{entry.Id}"));
     }
 
     private bool IsApplication(string identity) => identity is "world:anyone" or SharedIdentity

@@ -11,6 +11,7 @@ internal sealed class TreeSurvey(ICoordinationClient client)
 {
     /// <summary>For each znode at or under an ACL other than the open one, the nearest znode with such an ACL.</summary>
     private readonly Dictionary<ZnodePath, ZnodePath> _governors = [];
+    private readonly AclTree _acls = new(client);
     private readonly List<string> _denied = [];
     private readonly List<string> _unfinished = [];
 
@@ -31,8 +32,8 @@ internal sealed class TreeSurvey(ICoordinationClient client)
             ZnodePath root = unreached.Min;
             unreached.Remove(root);
             Map.AddChroot(root);
-            if (options.ReadAcl && !root.IsRoot && await NearestAcl.FindAsync(client, root.Parent, cancellationToken) is { } above)
-                _governors[root.Parent] = above.Path;
+            if (options.ReadAcl && !root.IsRoot && await _acls.FindAsync(root.Parent, cancellationToken) is { IsOpen: false } above)
+                _governors[root.Parent] = above.Owner;
 
             // Leave out the other chroots, so that a large application cannot use up their limit.
             await WalkOneAsync(root, options with { Skip = unreached.Contains }, progress, cancellationToken);
@@ -84,7 +85,7 @@ internal sealed class TreeSurvey(ICoordinationClient client)
 
     private void TrackAcl(WalkedZnode znode)
     {
-        if (!NearestAcl.IsOpen(znode.Acl))
+        if (!AclTree.IsOpen(znode.Acl))
         {
             _governors[znode.Path] = znode.Path;
         }

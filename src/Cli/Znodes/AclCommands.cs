@@ -56,7 +56,7 @@ internal sealed class AclSetCommand : CliCommand
     {
         ZnodeOptions.RejectCombination(call, _recursive, _version);
         ZnodePath root = call.ResolvePath(call.Get(_path));
-        Acl[] acl = AclText.Parse(call.Get(_entries));
+        Acl[] acl = AclText.ParseNew(call.Get(_entries));
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         List<ZnodePath> paths = [root];
         if (call.Get(_recursive))

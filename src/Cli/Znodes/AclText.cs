@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text.RegularExpressions;
+using Coordination.Cli.Applications;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
@@ -25,6 +26,15 @@ internal static partial class AclText
     /// <summary>Parses ACL entries. Error messages never quote an entry's ID, because a mistyped ID may contain a password.</summary>
     public static Acl[] Parse(IEnumerable<string> texts) =>
         [.. texts.SelectMany(static text => Separator.Split(text.Trim())).Select(ParseEntry)];
+
+    /// <summary>Parses entries from the command line. Unlike an export, it may not name the empty subject, which an unset variable produces.</summary>
+    public static Acl[] ParseNew(IEnumerable<string> texts)
+    {
+        Acl[] acl = Parse(texts);
+        return acl.Any(Identity.AdmitsEmptySubject)
+            ? throw CliException.Usage("An x509 entry needs a subject, as in x509:CN=orders:r. Otherwise it admits every certificate that has none.")
+            : acl;
+    }
 
     private static Acl ParseEntry(string text)
     {

@@ -72,7 +72,7 @@ internal sealed class CreateCommand : CliCommand
             },
             TimeToLive = call.Get(_ttl),
             PersistentParents = call.Get(_parents),
-            Acl = call.Get(_acl) is [_, ..] entries ? AclText.Parse(entries) : null,
+            Acl = call.Get(_acl) is [_, ..] entries ? AclText.ParseNew(entries) : null,
         };
     }
 }

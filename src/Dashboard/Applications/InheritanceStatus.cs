@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Coordination.Client;
+using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
@@ -23,8 +24,7 @@ internal sealed class InheritanceStatus(ICoordinationClient client)
         if (serving.Length == 0)
             return [.. status.Servers.Select(static server => server.Address)];
 
-        string[] servers =
-            [.. serving.Where(static server => server.Metrics.GetValueOrDefault("zk_inherit_acls") != "1").Select(static server => server.Address)];
+        string[] servers = [.. serving.Where(static server => !AclTree.IsInheritedOn(server)).Select(static server => server.Address)];
         _latest = new(servers, Stopwatch.GetTimestamp());
         return servers;
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
@@ -29,15 +30,16 @@ internal sealed class ZnodeViews(ZnodeReader reader, InheritanceStatus inheritan
         view["isDenied"] = ZnodeReader.IsDenied(znode);
         view["stat"] = Describe(stat);
         view["value"] = await ReadValueAsync(path, extraKey: null, cancellationToken);
-        NearestAcl? acl = await NearestAcl.FindAsync(reader.Client, path, cancellationToken);
-        view["acl"] = Describe(acl is not null && acl.Path == path ? acl.Entries : Acl.Open);
-        if (acl is not null && acl.Path != path)
+        EffectiveAcl acl = await new AclTree(reader.Client).FindAsync(path, cancellationToken);
+        IReadOnlyList<Acl>? entries = acl.IsUnreadable ? null : acl.Entries;
+        view["acl"] = Describe(acl.Owner == path ? entries : Acl.Open);
+        if (!acl.IsOpen && acl.Owner != path)
         {
             string[] servers = await inheritance.NotEnforcingAsync(cancellationToken);
             view["governing"] = new JsonObject
             {
-                ["path"] = acl.Path.Value,
-                ["acl"] = Describe(acl.Entries),
+                ["path"] = acl.Owner.Value,
+                ["acl"] = Describe(entries),
                 ["notEnforcedBy"] = ViewJson.List(servers.Select(static server => (JsonNode)server)),
             };
         }

@@ -247,6 +247,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             return _withSecrets;
 
         ClientSettings.Validate(settings);
+        IgnoredOptions.CheckConnection(request.Flags, settings, output);
         if (settings is { TlsKeyPassword: null, TlsKeyPasswordFile: { } keyFile })
             settings = settings with { TlsKeyPassword = await ReadSecretAsync(terminal, keyFile, cancellationToken) };
         if (settings is { User: null } && request.Flags.PasswordFile is not null)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -42,8 +43,8 @@ internal sealed class ExportCommand : CliCommand
         if (all.Find(static znode => znode.Acl.Any(AclText.IsMasked)) is { } masked)
             call.Output.Warning($"Without the ADMIN permission, the ACL of {masked.Path} lacks its hashes. To import it, pass --no-acl.");
 
-        var exposure = new CopyExposure(call, settings);
-        GoverningAcl governing = await exposure.FindAsync(root, cancellationToken);
+        CopyExposure exposure = await CopyExposure.CreateAsync(call, cancellationToken);
+        EffectiveAcl governing = await exposure.FindAsync(root, cancellationToken);
         bool isProtected = !governing.IsPublic || all.Exists(static znode => !znode.Acl.SequenceEqual(Acl.Open));
         bool inherits = isProtected && await exposure.IsEnforcedAsync(cancellationToken);
         IEnumerable<string> lines = ExportFile.Format(root, all, inherits ? governing : null);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -14,9 +15,9 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
     private const int Version = 1;
 
     /// <summary>The ACL that governed the root, or null if inherited ACLs protected nothing at the source.</summary>
-    public GoverningAcl? Inherited { get; init; }
+    public EffectiveAcl? Inherited { get; init; }
 
-    public static IEnumerable<string> Format(ZnodePath root, IReadOnlyList<WalkedZnode> znodes, GoverningAcl? inherited)
+    public static IEnumerable<string> Format(ZnodePath root, IReadOnlyList<WalkedZnode> znodes, EffectiveAcl? inherited)
     {
         yield return "{";
         yield return $"  \"version\": {Version},";
@@ -67,7 +68,7 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
             }
         }
 
-        GoverningAcl? inherited = withAcl && top.TryGetProperty("inherited", out JsonElement source) ? ParseInherited(source, name) : null;
+        EffectiveAcl? inherited = withAcl && top.TryGetProperty("inherited", out JsonElement source) ? ParseInherited(source, name) : null;
         return new(root, [.. znodes.Values]) { Inherited = inherited };
     }
 
@@ -77,7 +78,7 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
         Znodes = [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })],
     };
 
-    private static GoverningAcl ParseInherited(JsonElement element, string name)
+    private static EffectiveAcl ParseInherited(JsonElement element, string name)
     {
         CliException Invalid() => CliException.Usage($"{name}: \"inherited\" needs a path in \"from\" and an array of scheme:id in \"readers\".");
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -71,7 +72,7 @@ internal sealed class ImportCommand : CliCommand
         if (export.Inherited is not { } inherited)
             return;
 
-        var exposure = new CopyExposure(call, await call.Connection.GetSettingsAsync(cancellationToken));
+        CopyExposure exposure = await CopyExposure.CreateAsync(call, cancellationToken);
         foreach (ExportedZnode znode in plan.Missing)
             exposure.Plan(znode.Path, znode.Acl);
 
@@ -82,7 +83,7 @@ internal sealed class ImportCommand : CliCommand
             call.Get(_dryRun),
             cancellationToken);
 
-        GoverningAcl SourceOf(ZnodePath path)
+        EffectiveAcl SourceOf(ZnodePath path)
         {
             for (; path != export.Root; path = path.Parent)
             {

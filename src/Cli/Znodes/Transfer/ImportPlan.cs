@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -69,6 +70,8 @@ internal sealed class ImportPlan
                 plan.Unchanged++;
         }
 
+        if (await CurrentAccess.ReadAsync(call, cancellationToken) is { } access)
+            plan.Keep(access, call.Output);
         await plan.Counters.CompareAsync(client, plan.Missing.Select(static znode => znode.Path), cancellationToken);
         plan._raised = plan.Counters.Parents();
         return plan;
@@ -123,6 +126,22 @@ internal sealed class ImportPlan
         < 1_000_000_000 and var large when name.Length == SequenceCounters.Digits || !char.IsAsciiDigit(name[^(SequenceCounters.Digits + 1)]) => large,
         _ => null,
     };
+
+    private void Keep(CurrentAccess access, Output output)
+    {
+        int records = Different.RemoveAll(change => access.KeepsValue(change.Znode.Path))
+            + Missing.RemoveAll(znode => access.IsRetiredRecord(znode.Path, znode.Data));
+        if (records > 0)
+            output.Warning($"Left out {Formats.Count(records, "record")} of the applications' registry, so that today's access stays.");
+        for (int i = 0; i < Missing.Count; i++)
+        {
+            IReadOnlyList<Acl> acl = access.Adjust(Missing[i].Path, Missing[i].Acl ?? Acl.Open);
+            if (!acl.SequenceEqual(Acl.Open))
+                Missing[i] = Missing[i] with { Acl = acl };
+        }
+
+        access.Report();
+    }
 
     private Permissions NeededOn(ExportedZnode parent) => _raised.Contains(parent.Path) ? Permissions.Create | Permissions.Delete : Permissions.Create;
 

@@ -8,6 +8,17 @@ internal sealed record EffectiveAcl(ZnodePath Owner, IReadOnlyList<Acl> Entries)
 {
     /// <summary>Stands for a znode that has no protected ancestor in the client's chroot.</summary>
     public static EffectiveAcl None { get; } = new(ZnodePath.Root, Acl.Open);
+
+    public bool IsOpen => AclTree.IsOpen(Entries);
+
+    /// <summary>Whether the owner denies this client, so that the entries are unknown.</summary>
+    public bool IsUnreadable => Entries.Count == 0;
+
+    /// <summary>The identities that may read, without password hashes.</summary>
+    public IEnumerable<string> Readers => Entries.Where(static entry => entry.Permissions.HasFlag(Permissions.Read))
+        .Select(static entry => $"{entry.Scheme}:{(entry.Scheme == "digest" ? entry.Id?.Split(':')[0] : entry.Id)}");
+
+    public bool IsPublic => Readers.Contains("world:anyone", StringComparer.Ordinal);
 }
 
 /// <summary>Reads stored ACLs, each once, and derives the inherited ones, which <c>getACL</c> does not return.</summary>
@@ -19,6 +30,8 @@ internal sealed class AclTree(ICoordinationClient client)
     private bool? _serversInherit;
 
     public static bool IsOpen(IReadOnlyList<Acl> acl) => acl.SequenceEqual(Acl.Open);
+
+    public static bool IsInheritedOn(EnsembleServer server) => server.Metrics.GetValueOrDefault("zk_inherit_acls") == "1";
 
     /// <summary>Whether every server that answers confirms that it enforces inherited ACLs.</summary>
     public async Task<bool> ServersInheritAsync(CancellationToken cancellationToken) => _serversInherit ??= await AskServersAsync(cancellationToken);
@@ -41,20 +54,24 @@ internal sealed class AclTree(ICoordinationClient client)
         _stored.TryGetValue(path, out IReadOnlyList<Acl>? acl) ? acl : _stored[path] = await ReadAsync(path, cancellationToken);
 
     /// <summary>Finds the nearest ACL other than the open one, at or above a path that need not exist.</summary>
-    public async Task<EffectiveAcl> GetEffectiveAsync(ZnodePath path, CancellationToken cancellationToken)
+    /// <returns>An ACL that is open, governing or unreadable.</returns>
+    public async Task<EffectiveAcl> FindAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         for (ZnodePath owner = path; ; owner = owner.Parent)
         {
             IReadOnlyList<Acl> acl = await GetStoredAsync(owner, cancellationToken) ?? Acl.Open;
-
-            // An ancestor that denies this client cannot be governing a znode that admits it.
-            if (acl.Count == 0 && owner != path)
-                return EffectiveAcl.None;
             if (!IsOpen(acl))
                 return new(owner, acl);
             if (owner.IsRoot)
                 return EffectiveAcl.None;
         }
+    }
+
+    /// <summary>Finds the ACL of a znode that this client can use. An ancestor that denies the client cannot be governing such a znode.</summary>
+    public async Task<EffectiveAcl> GetEffectiveAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        EffectiveAcl nearest = await FindAsync(path, cancellationToken);
+        return nearest.IsUnreadable && nearest.Owner != path ? EffectiveAcl.None : nearest;
     }
 
     private async Task<bool> AskServersAsync(CancellationToken cancellationToken)
@@ -63,7 +80,7 @@ internal sealed class AclTree(ICoordinationClient client)
         {
             EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { IncludeMetrics = true }, cancellationToken);
             EnsembleServer[] answered = [.. status.Servers.Where(static server => server.Problem is null)];
-            return answered.Length > 0 && answered.All(static server => server.Metrics.GetValueOrDefault("zk_inherit_acls") == "1");
+            return answered.Length > 0 && answered.All(IsInheritedOn);
         }
         catch (NotSupportedException)
         {

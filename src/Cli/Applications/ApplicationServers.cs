@@ -1,0 +1,44 @@
+using System.CommandLine;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Cli.Applications;
+
+/// <summary>Chooses the addresses for an application's settings. The administrator's own address may be a port-forward to one member.</summary>
+internal sealed class ApplicationServers
+{
+    public Option<string> Option { get; } =
+        new("--app-servers") { Description = "The addresses at which the application reaches the members.", HelpName = "hosts" };
+
+    public ConnectionContext Choose(Invocation call, ConnectionContext own, EnsembleStatus status)
+    {
+        if (call.Get(Option)?.Trim() is { } given)
+        {
+            return given.Length > 0 && !given.Contains('/')
+                ? own with { Server = given, TlsServerName = null }
+                : throw CliException.Usage($"{Option.Name} needs addresses without a chroot, such as zk1:2281,zk2:2281,zk3:2281.");
+        }
+
+        if (ServerFeature.LeftOut(status) is [])
+            return own;
+
+        string? members = AddressesOf(status.Configuration!.Members, own);
+        call.Output.Warning(members is null
+            ? $"The application's settings name only {own.Hosts}. To name every member, pass {Option.Name}."
+            : $"The application's settings name {members}, from the member list. If it needs other addresses, pass {Option.Name}.");
+        return members is null ? own : own with { Server = members, TlsServerName = null };
+    }
+
+    /// <summary>Assumes the administrator's port for a member that lists none. Returns null if that gives two members one address.</summary>
+    public static string? AddressesOf(IEnumerable<QuorumMember> members, ConnectionContext own)
+    {
+        int ownPort = Uri.TryCreate($"zk://{own.Hosts.Split(',')[0].Trim()}", UriKind.Absolute, out Uri? uri) && uri.Port > 0 ? uri.Port : 2181;
+        HostPort[] addresses =
+        [
+            .. from member in members
+               let listed = own.Tls == true ? member.SecureClientAddress : member.ClientAddress
+               select new HostPort(member.Addresses[0].Host, listed?.Port ?? ownPort),
+        ];
+        return addresses.Distinct().Count() == addresses.Length ? string.Join(',', addresses) : null;
+    }
+}
