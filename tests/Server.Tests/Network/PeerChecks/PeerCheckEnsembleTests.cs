@@ -64,16 +64,22 @@ public sealed class PeerCheckEnsembleTests
             string ports = port == "quorum" ? $"{proxy.Port}:{ensemble.ElectionPort(1)}" : $"{ensemble.QuorumPort(1)}:{proxy.Port}";
             if (id == 3)
                 options.Ensemble.Servers[1] = EnsembleMemberOptions.Parse($"127.0.0.1:{ports}");
+
+            // Server 1 cannot ask server 3 to connect back, because a late request would replace the established election connection.
+            if (id == 1)
+                options.Ensemble.Servers[3] = EnsembleMemberOptions.Parse($"127.0.0.1:{ensemble.QuorumPort(3)}:{changed.ElectionPort(3)}");
         };
         changed.Configure = (_, options) => Secure(options, fault == "authority" ? foreign : null, fault == "password" ? "other" : "canary");
         await changed.StartAsync(2);
         await ensemble.StartAsync(1, 3);
-        await ensemble.WaitUntilVerifiedAsync();
+        await ensemble.WaitForServiceAsync(1);
+        await ensemble.WaitForServiceAsync(3);
+        await ensemble.WaitAsync(3, "peer.1\tverified", advances: false);
 
         Volatile.Write(ref target, PortOf(changed, 2));
 
         string diag = await ensemble.WaitAsync(3, "peer.1\tfailed");
-        Assert.True(diag.Contains(cause, StringComparison.Ordinal), diag);
+        Assert.True(diag.Contains(cause, StringComparison.Ordinal), $"{diag}\n{ensemble}");
         Assert.Contains($"{port} port at {proxy.ConnectionString}", diag, StringComparison.Ordinal);
         Assert.DoesNotContain("not_ready", diag, StringComparison.Ordinal);
         Volatile.Write(ref target, PortOf(ensemble, 1));
