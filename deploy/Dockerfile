@@ -11,6 +11,7 @@ COPY src src
 RUN runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/') \
     && dotnet publish src/Server --runtime "$runtime" --output /publish/server \
     && dotnet publish src/Cli --runtime "$runtime" --output /publish/tool \
+    && cat /publish/*/THIRD-PARTY-NOTICES.txt >/publish/THIRD-PARTY-NOTICES.txt \
     && mkdir -p /empty/data
 
 # This image has the native libraries that the server needs, such as OpenSSL, but no shell and no .NET runtime.
@@ -18,6 +19,7 @@ FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
 COPY --from=build /publish/server/Coordination.Server /opt/coordination/
 COPY --from=build /publish/tool/Coordination.Cli /opt/coordination/coordination
 COPY --from=build --chown=1654:1654 /empty/data /data
+COPY --from=build /publish/THIRD-PARTY-NOTICES.txt /opt/coordination/
 COPY LICENSE /opt/coordination/
 ENV PATH=/opt/coordination:$PATH
 

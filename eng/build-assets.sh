@@ -31,6 +31,7 @@ programs() {
     mkdir -p "$folder/conf"
     cp "artifacts/native/$runtime/Server/Coordination.Server$suffix" LICENSE "$folder"
     cp "artifacts/native/$runtime/Cli/Coordination.Cli$suffix" "$folder/coordination$suffix"
+    cat "artifacts/native/$runtime"/{Server,Cli}/THIRD-PARTY-NOTICES.txt >"$folder/THIRD-PARTY-NOTICES.txt"
     cp conf/zoo.cfg "$folder/conf"
     if [[ $runtime == linux-* ]]; then
         mkdir "$folder/deploy"

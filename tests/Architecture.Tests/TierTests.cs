@@ -27,6 +27,16 @@ public sealed partial class TierTests
             select file);
     }
 
+    [Fact]
+    public void The_image_build_receives_every_imported_build_file()
+    {
+        string[] sent = [.. Repository.Text(".dockerignore").Split('\n').Where(static line => line.StartsWith('!')).Select(static line => line[1..])];
+        Rule.HasNoViolations(
+            from file in Repository.Files("*.props", "src").Concat(Repository.Files("*.targets", "src"))
+            where !sent.Any(prefix => file.StartsWith(prefix, StringComparison.Ordinal))
+            select file);
+    }
+
     private static IEnumerable<string> Projects(string solution) =>
         from match in ProjectPath.Matches(Repository.Text(solution))
         let path = Path.Combine(Repository.Root, solution, "..", match.Value.Replace('\\', '/'))
