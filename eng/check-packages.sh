@@ -26,7 +26,7 @@ for project in Protocol Client Recipes Server AspNetCore Caching Caching.Hybrid1
     [ -f "$symbols" ] || { complain "$id has no symbol package"; continue; }
 
     /usr/bin/python3 - "$id" "$package" "$symbols" <<'PYTHON' || complain "$id is incomplete"
-import os, re, sys, zipfile
+import json, os, re, sys, zipfile
 name, package, symbols = sys.argv[1:]
 files = zipfile.ZipFile(package).namelist()
 spec = zipfile.ZipFile(package).read(f"{name}.nuspec").decode("utf-8")
@@ -51,6 +51,12 @@ if "WindowsServices" in spec:
     problems.append("the manifest depends on the Windows service package")
 if name == "Coordination.Cli" and b'"rollForward": "Major"' not in zipfile.ZipFile(package).read(f"{folder}/{name}.runtimeconfig.json"):
     problems.append("the tool does not roll forward to a later .NET")
+if name == "Coordination.Cli":
+    notices = zipfile.ZipFile(package).read(f"{folder}/THIRD-PARTY-NOTICES.txt").decode("utf-8")
+    libraries = json.loads(zipfile.ZipFile(package).read(f"{folder}/{name}.deps.json"))["libraries"]
+    wanted = [library.replace("/", "\n") for library, entry in libraries.items() if entry["type"] == "package"]
+    wanted += ["Snappier Authors", "Redistributions in binary form", "Permission is hereby granted"]
+    problems += [f"the notices lack {text!r}" for text in wanted if text not in notices]
 if f"{folder}/{name}.pdb" not in zipfile.ZipFile(symbols).namelist():
     problems.append("the symbols are missing")
 for problem in problems:
@@ -92,6 +98,7 @@ sys.exit(1 if problems else 0)
 PYTHON
 
 # An application that names old versions must restore without a downgrade (NU1605). A private package folder avoids a stale build of ours.
+version=$(dotnet msbuild src/Client -getProperty:Version)
 mkdir "$output/application"
 cat >"$output/application/Application.csproj" <<PROJECT
 <Project Sdk="Microsoft.NET.Sdk">
@@ -102,7 +109,7 @@ cat >"$output/application/Application.csproj" <<PROJECT
   </PropertyGroup>
   <ItemGroup>
     <PackageReference Include="Coordination.Caching;Coordination.DistributedLock;Coordination.Server;Coordination.ServiceDiscovery"
-                      Version="$(dotnet msbuild src/Client -getProperty:Version)" />
+                      Version="$version" />
     <PackageReference Include="Microsoft.Extensions.Caching.Hybrid;Microsoft.Extensions.Hosting;Microsoft.Extensions.Logging.Abstractions"
                       Version="10.0.0" />
     <PackageReference Include="Polly.Core" Version="8.5.0" />
@@ -113,9 +120,27 @@ PROJECT
 dotnet restore "$output/application" --packages "$output/application/packages" --verbosity quiet ||
     complain "an application with the lowest supported dependencies does not restore"
 
-cd "$output"
-export COORDINATION_CONFIG_DIR=$output/settings
-dotnet tool install Coordination.Cli --tool-path tools --source "$output" >/dev/null
+# Follows the README while the public source has our ids, in the same version and a higher one.
+mkdir -p "$output/user/public"
+/usr/bin/python3 - "$output" "$version" <<'PYTHON'
+import re, sys, zipfile
+output, version = sys.argv[1:]
+for name in ("Coordination.AspNetCore", "Coordination.Client", "Coordination.Cli"):
+    for rival in (version, "99.0.0"):
+        with zipfile.ZipFile(f"{output}/user/public/{name}.{rival}.nupkg", "w") as package:
+            fields = f"<id>{name}</id><version>{rival}</version><authors>Other</authors><description>Other</description>"
+            package.writestr(f"{name}.nuspec", f"<package><metadata>{fields}</metadata></package>")
+config = re.search(r"```xml\n(.*?)```", open("README.md", encoding="utf-8").read(), re.S)[1].replace("/path/to/feed", output)
+open(f"{output}/user/nuget.config", "w").write(config.replace("<packageSources>", '<packageSources><add key="nuget.org" value="public" />'))
+PYTHON
+find "$output/application/packages" -name '*.nupkg' ! -name 'coordination.*' -exec cp {} "$output/user/public" \;
+commands=$(sed -n -E "s|/path/to/feed|$output|; s|--global|--tool-path tools|; /^dotnet (tool install|add package) /p" README.md)
+cd "$output/user"
+export COORDINATION_CONFIG_DIR=$output/settings NUGET_PACKAGES=$output/cache
+echo '<Project Sdk="Microsoft.NET.Sdk.Web"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>' >User.csproj
+bash -e -c "$commands" >install.log || { cat install.log; exit 1; }
+[ -d "$NUGET_PACKAGES/coordination.client/$version/lib" ] || complain "the README's commands took a package from the public source"
+
 mkfifo events
 tools/coordination serve --port 0 --json >events &
 server=$!
