@@ -8,6 +8,8 @@ updates:
     groups:
       packages:
         update-types: [minor, patch]
+        # Later releases of Polly are reported to carry a maintenance fee. Read their terms before you update it.
+        exclude-patterns: ["Polly*"]
     ignore:
       # The analyzers must load in the oldest supported compiler. See OldestCompilerVersion in Directory.Packages.props.
       - dependency-name: Microsoft.CodeAnalysis.CSharp
