@@ -84,7 +84,7 @@ internal static class HandshakeRuns
         Parallel.ForEachAsync(clients, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (client, _) =>
         {
             if (!await client.RunAsync(server))
-                throw new IOException($"A handshake with {server} failed.");
+                throw new IOException($"A handshake with {server} failed.", client.Failure);
         });
 
     /// <summary>Lets the SDK reconnect without delay to a server that closes each connection after the session request.</summary>

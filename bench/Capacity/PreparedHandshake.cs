@@ -16,6 +16,8 @@ internal sealed class PreparedHandshake
 
     public PreparedHandshake(SslClientAuthenticationOptions options) => _result = AskAsync(options);
 
+    public Exception? Failure { get; private set; }
+
     /// <summary>Connects, and returns whether the server completed the handshake and answered <c>ruok</c> in time.</summary>
     public Task<bool> RunAsync(IPEndPoint server)
     {
@@ -41,6 +43,7 @@ internal sealed class PreparedHandshake
         }
         catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
         {
+            Failure = e;
             return false;
         }
     }

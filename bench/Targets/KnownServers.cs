@@ -98,7 +98,8 @@ internal static class KnownServers
     };
 
     /// <summary>Publishes the server with Native AOT and uses that build from now on, unless publishing fails.</summary>
-    public static void UsePublished() => _published ??= PublishedServer.Publish(RepositoryRoot());
+    public static void UsePublished() =>
+        _published ??= Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") ?? PublishedServer.Publish(RepositoryRoot());
 
     private static ProcessStartInfo Command(string[] command) => new(command[0], command[1..]);
 
