@@ -45,7 +45,7 @@ internal static class Help
 
     public static int ShowVersion(Output output)
     {
-        output.Result(new { Version = ServerVersion.Full }, ServerVersion.Full);
+        output.Result(new { Version = ServerVersion.Full, Runtime = Environment.Version.ToString() }, ServerVersion.Full);
         return ExitCodes.Success;
     }
 

@@ -70,7 +70,12 @@ internal static class ServerCommandLine
         foreach (Command command in root.Subcommands)
             command.Validators.Add(result => RefuseFileBeforeCommand(result, file));
         foreach (VersionOption version in root.Options.OfType<VersionOption>())
-            version.Action = new ShowVersion();
+            version.Action = new ShowVersion(ServerVersion.Full);
+        root.Add(new VersionOption("--runtime-version")
+        {
+            Description = "Show the version of .NET that the server uses.",
+            Action = new ShowVersion(Environment.Version.ToString()),
+        });
         foreach (HelpOption help in root.Options.OfType<HelpOption>())
             help.Description = "Show help and usage information.";
         return root;
@@ -99,11 +104,11 @@ internal static class ServerCommandLine
 
     private static bool IsDefinition(string argument) => argument.StartsWith("-D", StringComparison.Ordinal);
 
-    private sealed class ShowVersion : SynchronousCommandLineAction
+    private sealed class ShowVersion(string version) : SynchronousCommandLineAction
     {
         public override int Invoke(ParseResult parseResult)
         {
-            parseResult.InvocationConfiguration.Output.WriteLine(ServerVersion.Full);
+            parseResult.InvocationConfiguration.Output.WriteLine(version);
             return ExitCode.Stopped;
         }
     }

@@ -57,6 +57,7 @@ public sealed class CommandTreeTests
         Assert.Contains("--tls-ca", (await tool.SucceedAsync()).Output, StringComparison.Ordinal);
         Assert.Contains("coordination context add", (await tool.SucceedAsync("help", "context")).Output, StringComparison.Ordinal);
         Assert.NotEmpty((await tool.SucceedAsync("--version", "--json")).Json.GetProperty("version").GetString()!);
+        Assert.Matches(@"^1\d\.\d+\.\d+$", (await tool.SucceedAsync("--version", "--json")).Json.GetProperty("runtime").GetString());
         (await tool.RunAsync("context")).Expect(ExitCodes.Usage, "coordination context --help");
         (await tool.RunAsync("nonsense", "--json")).Expect(ExitCodes.Usage, "{\"error\":\"Unknown command");
     }

@@ -51,12 +51,18 @@ public sealed class CommandLineTests
         Assert.All(ServerCommandLine.Build([]).Subcommands, command => Assert.False(ServerCommandLine.IsPlain([command.Name])));
 
     [Fact]
-    public async Task Version_option_prints_the_version_that_clients_see()
+    public async Task Version_option_prints_the_version_that_clients_see() => Assert.Equal(ServerVersion.Full, await PrintAsync("--version"));
+
+    [Fact]
+    public async Task Runtime_version_option_prints_the_version_of_the_runtime() =>
+        Assert.Equal(Environment.Version, Version.Parse(await PrintAsync("--runtime-version")));
+
+    private static async Task<string> PrintAsync(string option)
     {
         StringWriter output = new();
-        int code = await ServerCommandLine.Build([]).Parse(["--version"]).InvokeAsync(
+        int code = await ServerCommandLine.Build([]).Parse([option]).InvokeAsync(
             new InvocationConfiguration { Output = output }, TestContext.Current.CancellationToken);
         Assert.Equal(ExitCode.Stopped, code);
-        Assert.Equal(ServerVersion.Full, output.ToString().Trim());
+        return output.ToString().Trim();
     }
 }
