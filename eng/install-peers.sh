@@ -9,14 +9,14 @@ packages=(
     libcurator-client-java libcurator-framework-java libcurator-recipes-java libcurator-discovery-java
     libjackson2-core-java libjackson2-databind-java libjackson2-annotations-java libguava-java libslf4j-java
     openjdk-17-jdk-headless
-    iproute2
+    iproute2 chromium
 )
 [ "${1:-}" = --gate ] || packages+=(
     strace gcc libc6-dev zlib1g-dev
     krb5-kdc krb5-admin-server libgssapi-krb5-2
     prometheus
     redis-server postgresql etcd-server etcd-client
-    chromium nginx zsh
+    nginx zsh
     wine wine64
     clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user
 )

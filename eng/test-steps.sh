@@ -29,7 +29,7 @@ run_category() {
     local category=$1 project module modules=
     shift
     for project in tests/Slow/*/*.Tests.csproj; do
-        grep --recursive --quiet --include='*.cs' --fixed-strings "Trait(\"Category\", \"$category\")" "${project%/*}" || continue
+        grep --recursive --quiet --include='*.cs' --fixed-strings "\"Category\", \"$category\"" "${project%/*}" || continue
         module=${project%/*}/bin/Debug/net10.0/Coordination.$(basename "$project" .csproj).dll
         [ -f "$module" ] || { echo "$module was not built." >&2; return 1; }
         modules+=${modules:+;}$module

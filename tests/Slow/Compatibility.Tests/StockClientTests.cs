@@ -10,7 +10,7 @@ public sealed class StockClientTests
     [Theory]
     [InlineData(PeerServerKind.Program)]
     [InlineData(PeerServerKind.Apache)]
-    [InlineData(PeerServerKind.Secured)]
+    [InlineData(PeerServerKind.Secured, Traits = ["Category", "Gate"])]
     public async Task The_operations_and_recipes_of_unmodified_kazoo_work_with_the_server(PeerServerKind kind)
     {
         Peers.Require(Peer.Kazoo);

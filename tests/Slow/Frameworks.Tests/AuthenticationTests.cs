@@ -43,7 +43,7 @@ public sealed class AuthenticationTests : ApplicationFixture
     }
 
     [Theory, MemberData(nameof(Sources))]
-    [InlineData(Source.TlsEnsemble)]
+    [InlineData(Source.TlsEnsemble, Traits = ["Category", "Gate"])]
     public async Task JWT_bearer_follows_a_rotated_signing_key(Source source)
     {
         byte[] first = RandomNumberGenerator.GetBytes(32);

@@ -132,6 +132,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task HTML_in_stored_data_is_shown_as_text_and_fits_a_phone_screen()
     {
         const string Markup = "<img src=x onerror=alert(1)>";

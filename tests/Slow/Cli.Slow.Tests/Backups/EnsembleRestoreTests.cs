@@ -65,6 +65,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Each_restore_of_the_same_backup_makes_fencing_tokens_increase_and_tells_clients_that_history_was_reset()
     {
         // After a restore, the servers refuse new sessions until the longest session timeout in the backup has passed, so use a short

@@ -15,7 +15,7 @@ public sealed class MixedEnsembleTests
     /// <param name="fault">The index of the first fault, so that the test cases together cover all faults even with few rounds.</param>
     [Theory]
     [InlineData(MemberKind.Current, MemberKind.Apache, MemberKind.Apache, MemberKind.Current, 0)]
-    [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Current, MemberKind.Current, 2)]
+    [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Current, MemberKind.Current, 2, Traits = ["Category", "Gate"])]
     [InlineData(MemberKind.Apache, MemberKind.Current, MemberKind.Current, MemberKind.Apache, 0)]
     [InlineData(MemberKind.Current, MemberKind.Current, MemberKind.Apache, MemberKind.Current, 1)]
     [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, 0)]

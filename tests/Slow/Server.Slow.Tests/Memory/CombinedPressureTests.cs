@@ -30,7 +30,7 @@ public sealed class CombinedPressureTests(ITestOutputHelper output) : IAsyncDisp
     }
 
     [Theory]
-    [InlineData(192, false, true)]
+    [InlineData(192, false, true, Traits = ["Category", "Gate"])]
     [InlineData(192, true, true)]
     [InlineData(192, true, false)]
     [InlineData(768, false, true)]
