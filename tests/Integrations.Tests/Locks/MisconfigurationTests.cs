@@ -79,6 +79,10 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
         {
             leading = selector.TermsAsync().FirstAsync().AsTask();
             await LoggedAsync(3013, "Layout to Latch");
+            await Eventually.HoldsAsync(
+                () => _host.Services.GetFakeLogCollector().GetSnapshot()
+                    .Any(static record => record is { Id.Id: 3102, Exception: InvalidOperationException }),
+                static () => "The participant was not rejected.");
             Assert.False(leading.IsCompleted);
         }
 

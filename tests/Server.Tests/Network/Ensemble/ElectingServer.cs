@@ -37,6 +37,9 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
 
     public List<string> Warnings { get; } = [];
 
+    /// <summary>The connection on which the last notification arrived.</summary>
+    public ElectionConnection? LastSender { get; private set; }
+
     public LeaderElection Election => _election!;
 
     public Task<ElectionOutcome> Outcome => _outcome.Task;
@@ -88,6 +91,7 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
     {
         while (_transport.TryTake(out ElectionArrival arrival))
         {
+            LastSender = arrival.Sender ?? LastSender;
             if (arrival.Notification is { } notification)
                 _election!.Receive(arrival.Server, notification, Environment.TickCount64);
             else

@@ -217,13 +217,25 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public void Socket_sends_keep_alive_packets_by_default()
+    public async Task Socket_sends_keep_alive_packets_by_default()
     {
         LinuxOnly.Require();
-        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        ElectionTransport.Prepare(socket, new ElectionTransportOptions { MyId = 1 });
-        Assert.Equal(1, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
-        Assert.Equal(5, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+        await using ElectingServer accepting = new(1), dialing = new(2);
+        using Socket silent = Listener();
+        await accepting.ListenAsync();
+        await dialing.ListenAsync();
+
+        // Server 1 cannot ask server 2 to connect back, which would replace the connection.
+        accepting.Begin(Configuration((1, accepting.Port), (2, PortOf(silent))));
+        dialing.Begin(Configuration((1, accepting.Port), (2, dialing.Port)));
+
+        foreach (ElectingServer server in (ElectingServer[])[accepting, dialing])
+        {
+            await server.Outcome.WaitAsync(Hang.Limit);
+            Socket socket = ((NetworkStream)server.LastSender!.Stream.Inner).Socket;
+            Assert.Equal(1, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+            Assert.Equal(5, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+        }
     }
 
     [Fact]
