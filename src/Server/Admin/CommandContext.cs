@@ -80,6 +80,9 @@ internal sealed class CommandContext(
     /// <summary>Limits the concurrent TLS handshakes with clients. Null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; set; }
 
+    /// <summary>The certificates that clients use. Null if the server does not ask for any.</summary>
+    public CertificateUsage? ClientCertificates { get; set; }
+
     /// <summary>The name of each kind of port, with its certificates. The certificates are null if that port does not use TLS.</summary>
     public IReadOnlyList<(string Port, TlsCertificates? Certificates)> Certificates { get; set; } = [];
 

@@ -5,9 +5,6 @@ namespace Coordination.Server.Diagnostics;
 
 internal sealed partial class ServerLog
 {
-    [LoggerMessage(205, LogLevel.Warning, "Disconnected {Remote}: the TLS handshake failed: {Reason}")]
-    private static partial void LogHandshakeFailed(ILogger logger, IPEndPoint remote, string reason);
-
     [LoggerMessage(206, LogLevel.Information, "Serving {Endpoint} through TLS")]
     private static partial void LogSecured(ILogger logger, IPEndPoint endpoint);
 
@@ -29,11 +26,7 @@ internal sealed partial class ServerLog
 
     public PeerSecurityLog PeerSecurity => new(logger, _throttle);
 
-    public void HandshakeFailed(IPEndPoint remote, string reason)
-    {
-        if (_throttle.ShouldLog(nameof(HandshakeFailed)))
-            LogHandshakeFailed(logger, remote, reason);
-    }
+    public HandshakeLog Handshakes => new(logger, _throttle);
 
     public void CertificateRevoked(EndPoint? remote, string subject, string key)
     {

@@ -158,7 +158,7 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     public void ConnectionRefused(IPEndPoint remote, ConnectionLimit limit)
     {
         string advice = limit == ConnectionLimit.PerAddress
-            ? "All clients at this address share the limit. Use one client per application, or raise maxClientCnxns"
+            ? "Clients at this address share the limit, unless their certificates have different subjects. Use one client per application, or raise maxClientCnxns"
             : "Find the clients that leak connections, or raise maxCnxns and the open file limit";
         if (_throttle.ShouldLog(nameof(ConnectionRefused)))
             LogConnectionRefused(logger, remote, limit, advice);

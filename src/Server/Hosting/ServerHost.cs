@@ -85,7 +85,7 @@ internal sealed class ServerHost : IAsyncDisposable
             Status = new StatusSource(_loop, context);
             Http = options.Admin.IsOn || options.Prometheus.IsOn ? new HttpEndpoints(context, _loop, Status, Backups, _log, _time) : null;
             _listeners = new ServerListeners(options, environment, certificates, _loop, poll);
-            context.Handshakes = _listeners.Handshakes;
+            (context.Handshakes, context.ClientCertificates) = (_listeners.Handshakes, _listeners.Usage);
             context.Certificates = [("client", certificates), ("quorum", _member?.Certificates), ("admin", Http?.Certificates)];
         }
         catch

@@ -47,13 +47,14 @@ internal sealed class ServerListeners : IAsyncDisposable
         {
             Handshakes = new HandshakeSlots(options.Tls.MaxHandshakes, environment.Time);
             ProbeSlots waiting = new(options.MemoryBudget.WaitingHandshakes);
-            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, waiting, events, environment.Time);
+            Usage = options.Tls.ClientCertificates == ClientCertificates.None ? null : new CertificateUsage(environment.Time);
+            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, waiting, events, environment.Time) { Usage = Usage };
             if (options.Tls.Port is not null)
-                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync, Successor = _polled };
+                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync, Successor = _polled, Usage = Usage };
         }
 
         _client = tls is not null && options.Tls.OnClientPort
-            ? new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync, Successor = _polled }
+            ? new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync, Successor = _polled, Usage = Usage }
             : new StreamTransport(events, environment.Time);
     }
 
@@ -61,6 +62,9 @@ internal sealed class ServerListeners : IAsyncDisposable
 
     /// <summary>The TLS handshakes in progress, or null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; }
+
+    /// <summary>The certificates that clients use, or null if no port asks for one.</summary>
+    public CertificateUsage? Usage { get; }
 
     /// <summary>The transport that accepts on the client port. Only the stream transport can detect TLS there.</summary>
     private ITransport ClientAcceptor => _polled is null || _client.Successor is not null ? _client : _polled;

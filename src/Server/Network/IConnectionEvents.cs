@@ -16,8 +16,15 @@ internal interface IConnectionEvents
     /// <summary>A connection was rejected because of a limit.</summary>
     void Refused(System.Net.IPEndPoint remoteAddress, ConnectionLimit limit);
 
+    /// <summary>A connection was rejected because its certificate's subject has reached the limit for one address.</summary>
+    void IdentityRefused(System.Net.IPEndPoint remoteAddress, ClientCertificate certificate) => Refused(remoteAddress, ConnectionLimit.PerAddress);
+
     /// <summary>A TLS handshake failed or timed out.</summary>
     void HandshakeFailed(System.Net.IPEndPoint remoteAddress, string reason);
+
+    /// <summary>A TLS handshake failed because of the client's certificate.</summary>
+    /// <param name="expiredKey">The certificate's key, if a trusted authority issued it and it has only expired.</param>
+    void CertificateRejected(System.Net.IPEndPoint remoteAddress, string reason, string? expiredKey) => HandshakeFailed(remoteAddress, reason);
 
     /// <summary>The process is out of file descriptors, and accepting is paused.</summary>
     void OutOfDescriptors();

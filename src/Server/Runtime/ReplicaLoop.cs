@@ -396,6 +396,20 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
     }
 
     /// <inheritdoc/>
+    public void IdentityRefused(IPEndPoint remoteAddress, ClientCertificate certificate)
+    {
+        Refused(remoteAddress, ConnectionLimit.PerAddress);
+        _dependencies.Log.Handshakes.IdentityRefused(remoteAddress, certificate.Subject);
+    }
+
+    /// <inheritdoc/>
+    public void CertificateRejected(IPEndPoint remoteAddress, string reason, string? expiredKey)
+    {
+        _dependencies.Metrics.HandshakeFailed();
+        _dependencies.Log.Handshakes.CertificateRejected(remoteAddress, reason, expiredKey);
+    }
+
+    /// <inheritdoc/>
     public void OutOfDescriptors() => _dependencies.Log.OutOfDescriptors();
 
     /// <inheritdoc/>
@@ -405,7 +419,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
     public void HandshakeFailed(IPEndPoint remoteAddress, string reason)
     {
         _dependencies.Metrics.HandshakeFailed();
-        _dependencies.Log.HandshakeFailed(remoteAddress, reason);
+        _dependencies.Log.Handshakes.HandshakeFailed(remoteAddress, reason);
     }
 
     /// <inheritdoc/>

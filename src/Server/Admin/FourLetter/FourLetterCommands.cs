@@ -102,7 +102,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
             "conf" => [ConfCommand.Write(context, outside!)],
             "cons" => ConnectionCommands.Write(client, traffic, brief: false),
             "crst" => [ResetConnections(traffic)],
-            "diag" => [DiagCommand.Write(context, StatusCollector.Collect(context, traffic), traffic.Memory)],
+            "diag" => Diagnose(client, traffic),
             "dirs" => [Invariant($"datadir_size: {outside!.DataBytes}\nlogdir_size: {outside.LogBytes}\n")],
             "dump" => traffic.Share("dump", () => SessionDumpCommand.Write(context, traffic)),
             "envi" => [EnviCommand.Write()],
@@ -126,6 +126,12 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
         };
 
     private string VersionLine => $"Zookeeper version: {ServerVersion.Full}\n{(context.IsReadOnly ? ReadOnlyLine : "")}";
+
+    private IEnumerable<string> Diagnose(ConnectedClient client, ClientTraffic traffic)
+    {
+        ServerStatus status = StatusCollector.Collect(context, traffic);
+        return ClientReport.Write(context, status, traffic, client.Connection).Prepend(DiagCommand.Write(context, status, traffic.Memory));
+    }
 
     private string SetMask(long mask)
     {

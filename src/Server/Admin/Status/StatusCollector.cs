@@ -120,6 +120,7 @@ internal static class StatusCollector
         metrics.Counter("unsuccessful_handshake", events.HandshakesFailed);
         metrics.Gauge("outstanding_tls_handshake", server.Handshakes?.Count ?? 0);
         metrics.Counter("tls_handshake_exceeded", server.Handshakes?.Exceeded ?? 0);
+        ClientCertificateMetrics.Add(metrics, server);
         foreach ((string port, TlsCertificates? certificates) in server.Certificates)
         {
             if (certificates is not null)

@@ -5,7 +5,7 @@ namespace Coordination.Server;
 
 public sealed partial class CoordinationServerOptions
 {
-    /// <summary>The maximum number of connections per client address (<c>maxClientCnxns</c>).</summary>
+    /// <summary>The maximum number of connections per client address and certificate subject (<c>maxClientCnxns</c>).</summary>
     /// <value>A number of connections, or 0 for no limit. Default: 0.</value>
     public int MaxConnectionsPerAddress { get; set; }
 

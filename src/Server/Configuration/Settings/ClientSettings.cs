@@ -41,7 +41,7 @@ internal static class ClientSettings
     public static SettingGroup Limits { get; } = new("Limits",
     [
         Setting.Number("maxClientCnxns", "connections", (0, int.MaxValue), o => o.MaxConnectionsPerAddress, (o, v) => o.MaxConnectionsPerAddress = (int)v,
-            "The maximum number of connections per client address. 0 means no limit."),
+            "The maximum number of connections per client address and certificate subject. 0 means no limit."),
         Setting.Number("maxCnxns", "connections", (0, int.MaxValue), o => o.MaxConnections, (o, v) => o.MaxConnections = (int)v,
             "The maximum total number of connections. With 0, only the open file limit applies."),
         Setting.Number("jute.maxbuffer", "bytes", (1024, 1 << 30), o => o.MaxRequestSize, (o, v) => o.MaxRequestSize = (int)v,

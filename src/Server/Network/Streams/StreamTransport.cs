@@ -16,7 +16,7 @@ internal readonly record struct SecuredStream(Stream Stream, ClientCertificate? 
 /// The portable transport: .NET sockets with an optional handshake, such as TLS. Handshakes run on the thread pool, and the event loop
 /// receives a connection only after its handshake has succeeded.
 /// </summary>
-/// <param name="time">The clock for the timeout in <see cref="ServeProbe"/>.</param>
+/// <param name="time">The clock for the timeouts of connections beyond a limit.</param>
 internal sealed class StreamTransport(IConnectionEvents events, TimeProvider time) : ITransport
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
@@ -28,6 +28,9 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a connection beyond its address's limit may take to start the handshake that could admit it.</summary>
+    private static readonly TimeSpan ExtraSilence = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<Listener> _listeners = new();
     private readonly ShutdownScope _scope = new();
@@ -42,6 +45,9 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
 
     /// <summary>The transport that takes over each connection after its handshake, or null. Stop it after this transport.</summary>
     public PollingTransport? Successor { get; init; }
+
+    /// <summary>Receives the certificates of accepted connections. Null if the handshake does not identify clients.</summary>
+    public CertificateUsage? Usage { get; init; }
 
     /// <inheritdoc/>
     public void Listen(Listener listener)
@@ -195,10 +201,11 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
 
         if (remote.Address.IsIPv4MappedToIPv6)
             remote = new IPEndPoint(remote.Address.MapToIPv4(), remote.Port);
-        ConnectionLimit limit = listener.Counter.TryEnter(remote.Address);
+        ConnectionSlot slot = new(listener.Counter, remote.Address, Usage);
+        ConnectionLimit limit = slot.TryTake();
         if (limit == ConnectionLimit.None)
         {
-            Run(() => ServeAcceptedAsync(listener, socket, remote));
+            Run(() => ServeAcceptedAsync(listener, socket, remote, slot));
         }
         else if (limit == ConnectionLimit.Total && listener.Overflow is { } overflow)
         {
@@ -211,13 +218,15 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         }
     }
 
-    private async Task ServeAcceptedAsync(Listener listener, Socket socket, IPEndPoint remote)
+    private async Task ServeAcceptedAsync(Listener listener, Socket socket, IPEndPoint remote, ConnectionSlot slot)
     {
         bool isPassedOn = false;
         try
         {
-            SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
-            isPassedOn = TryPassOn(socket, secured, remote, listener.Accepted, events.AcceptFailed, () => listener.Counter.Leave(remote.Address));
+            if (await IdentifyAsync(socket, remote, slot) is not { } secured)
+                return;
+
+            isPassedOn = TryPassOn(socket, secured, remote, listener.Accepted, events.AcceptFailed, slot.Release);
             if (isPassedOn)
                 return;
 
@@ -229,7 +238,43 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
             // This resets the connection after a failed handshake. In every other case, the socket object is already disposed.
             socket.Close(0);
             if (!isPassedOn)
-                listener.Counter.Leave(remote.Address);
+                slot.Release();
+        }
+    }
+
+    /// <summary>Runs the handshake. Returns null if the connection exceeds the limit of its address and identity.</summary>
+    private async Task<SecuredStream?> IdentifyAsync(Socket socket, IPEndPoint remote, ConnectionSlot slot)
+    {
+        ClientCertificate? certificate = null;
+        if (!slot.IsExtra || await SendsSoonAsync(socket))
+        {
+            SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
+            certificate = secured.Certificate;
+            if (slot.TryIdentify(certificate))
+                return secured with { Certificate = slot.Certificate ?? certificate };
+
+            socket.Close(0);
+            await secured.Stream.DisposeAsync();
+        }
+
+        if (certificate is null)
+            events.Refused(remote, ConnectionLimit.PerAddress);
+        else
+            events.IdentityRefused(remote, certificate);
+        return null;
+    }
+
+    private async Task<bool> SendsSoonAsync(Socket socket)
+    {
+        using TimeLimit limit = new(ExtraSilence, time, _scope.Stopping);
+        try
+        {
+            await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, limit.Token);
+            return true;
+        }
+        catch (OperationCanceledException) when (!_scope.Stopping.IsCancellationRequested)
+        {
+            return socket.Available > 0;
         }
     }
 

@@ -5,6 +5,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
+using Coordination.Server.Diagnostics;
 using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network;
@@ -17,6 +18,9 @@ internal sealed class ClientTlsHandshake(
     ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, ProbeSlots waitingSlots, IConnectionEvents events, TimeProvider time)
 {
     private const string TooManyWaiting = "too many connections are waiting for a handshake. If this repeats, give the server more memory";
+
+    /// <summary>Receives the certificates that are rejected because they have expired.</summary>
+    public CertificateUsage? Usage { get; init; }
 
     /// <summary>Runs the handshake if the client starts one, and otherwise serves plain text (port unification).</summary>
     public async Task<SecuredStream> DetectAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
@@ -41,9 +45,10 @@ internal sealed class ClientTlsHandshake(
     {
         ClientHelloStream network = new(socket);
         TlsStream tls = new(network, new RecordSplitter());
+        ClientValidation validation = new();
         try
         {
-            if (await AuthenticateAsync(network, tls, remote, stopping) && TryReadCertificate(tls, remote, out ClientCertificate? client))
+            if (await AuthenticateAsync(network, tls, validation, remote, stopping) && TryReadCertificate(tls, validation, remote, out var client))
                 return new SecuredStream(tls, client);
             throw new IOException("The TLS handshake failed.");
         }
@@ -104,7 +109,8 @@ internal sealed class ClientTlsHandshake(
 
     private static bool HasDisconnected(Socket socket) => socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
 
-    private async Task<bool> AuthenticateAsync(ClientHelloStream network, SslStream tls, IPEndPoint remote, CancellationToken stopping)
+    private async Task<bool> AuthenticateAsync(
+        ClientHelloStream network, SslStream tls, ClientValidation validation, IPEndPoint remote, CancellationToken stopping)
     {
         using TimeLimit limit = new(options.HandshakeTimeout, time, stopping);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
@@ -122,15 +128,22 @@ internal sealed class ClientTlsHandshake(
             waitingSlot.Dispose();
 
             // The first record is in memory, so this call computes the response before it returns.
-            Task handshake = tls.AuthenticateAsServerAsync(certificates.Current.CreateHandshake(), limit.Token);
+            Task handshake = tls.AuthenticateAsServerAsync(validation.Observe(certificates.Current.CreateHandshake()), limit.Token);
             ticket.ReleaseProcessor();
             await handshake;
             return !options.ChecksClientAddress || ContainsAddress(tls.RemoteCertificate as X509Certificate2, remote)
-                || Fail(remote, "the client certificate does not contain the client's IP address");
+                || Fail(remote, $"the client certificate {RuntimeLog.Quote(tls.RemoteCertificate!.Subject)} does not contain the client's IP address");
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
             return Fail(remote, limit.Token.IsCancellationRequested ? $"timed out after {options.HandshakeTimeout}" : TooManyWaiting);
+        }
+        catch (Exception) when (validation.Rejection is { } reason)
+        {
+            if (validation.Expired is { } expired)
+                Usage?.AddRejected(expired, remote.Address);
+            events.CertificateRejected(remote, reason, validation.Expired?.Key);
+            return false;
         }
         catch (Exception e) when (e is not (SocketException or ObjectDisposedException or OperationCanceledException))
         {
@@ -139,13 +152,13 @@ internal sealed class ClientTlsHandshake(
         }
     }
 
-    private bool TryReadCertificate(SslStream tls, IPEndPoint remote, out ClientCertificate? client)
+    private bool TryReadCertificate(SslStream tls, ClientValidation validation, IPEndPoint remote, out ClientCertificate? client)
     {
         client = null;
         try
         {
             if (tls.RemoteCertificate is X509Certificate2 certificate)
-                client = new(DistinguishedName.ToRfc2253(certificate.SubjectName.RawData), ClientCertificate.KeyOf(certificate));
+                client = validation.Describe(certificate);
             return true;
         }
         catch (AsnContentException e)

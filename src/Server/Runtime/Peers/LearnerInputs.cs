@@ -31,7 +31,7 @@ internal sealed class LearnerInputs(Action<LoopInput> post, ServerLog log) : ILe
     public void Refused(IPEndPoint remoteAddress, ConnectionLimit limit) => log.ConnectionRefused(remoteAddress, limit);
 
     /// <inheritdoc/>
-    public void HandshakeFailed(IPEndPoint remoteAddress, string reason) => log.HandshakeFailed(remoteAddress, reason);
+    public void HandshakeFailed(IPEndPoint remoteAddress, string reason) => log.Handshakes.HandshakeFailed(remoteAddress, reason);
 
     /// <inheritdoc/>
     public void OutOfDescriptors() => log.OutOfDescriptors();

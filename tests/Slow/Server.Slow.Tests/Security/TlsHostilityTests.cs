@@ -86,20 +86,6 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task The_connection_limit_counts_TLS_and_plaintext_connections_together()
-    {
-        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
-        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
-        using RawClient plain = await fixture.Server.ConnectAsync();
-        RawClient secure = await fixture.ConnectAsync(bob);
-        Assert.False(await fixture.IsServedAsync(bob));
-        secure.Dispose();
-        using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
-        while (!await fixture.IsServedAsync(bob))
-            limit.Token.ThrowIfCancellationRequested();
-    }
-
-    [Fact]
     public async Task The_timeout_for_connections_without_a_session_and_the_request_size_limit_also_apply_over_TLS()
     {
         FakeTimeProvider time = new();
