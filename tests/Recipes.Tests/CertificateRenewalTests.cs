@@ -141,7 +141,7 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_certificate_for_another_identity_is_not_used_even_after_a_reconnect()
+    public async Task A_certificate_for_another_identity_is_used_only_for_the_next_session()
     {
         await using CoordinationClient client = await ConnectAsync();
 
@@ -151,6 +151,10 @@ public sealed class CertificateRenewalTests : IAsyncLifetime
         await _link.CutAsync();
         await LoggedAsync("resumed session");
         Assert.Contains(new("x509", "CN=orders"), await client.WhoAmIAsync());
+
+        await _server.ExpireSessionAsync(client.Session.Id);
+        await LoggedAsync(Switched);
+        Assert.Contains(new("x509", "CN=billing"), await client.WhoAmIAsync());
     }
 
     [Fact]

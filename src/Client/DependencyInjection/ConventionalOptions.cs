@@ -29,7 +29,7 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
         Bind(configuration.GetSection(Name), configuration, services.GetService<IHostEnvironment>(), options);
         options.ConnectionString = SettingSources.Latest(configuration, EntryKey, SectionKey) ?? options.ConnectionString;
 
-        if (CoordinationBuilder.EndpointOf(services, key: null) is null)
+        if (CoordinationBuilder.EndpointOf(services, key: null) is not { } server || SettingsDirectoryRules.IsDeployed(options, server, services))
             return;
 
         // Clear the settings meant for the configured servers now, so that code can still supply those that the embedded server needs.

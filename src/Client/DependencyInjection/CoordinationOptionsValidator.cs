@@ -16,6 +16,8 @@ internal sealed class CoordinationOptionsValidator(string optionsName, IServiceP
         bool needsFolder = options.ConnectionString.Length > 0 && BuildTool.Current is null;
         if (needsFolder && options.Folder?.Violation(options.Tls) is { } unreadable)
             violations.Add(unreadable);
+        if (needsFolder && options.Folder is null && SettingsDirectoryRules.FindUnused(services) is { } unused)
+            violations.Add(unused);
         if (options.ConnectionString.Length == 0 && CoordinationBuilder.EndpointOf(services, key) is null && BuildTool.Current is null)
             violations.Add(
                 $"{nameof(options.ConnectionString)} is empty and no embedded server is registered. "

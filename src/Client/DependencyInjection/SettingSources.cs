@@ -27,6 +27,10 @@ internal static class SettingSources
     public static bool IsFromOtherThanFile(IConfiguration? configuration, string key) =>
         SupplierOf(configuration, key) is not (null or FileConfigurationProvider or StreamConfigurationProvider);
 
+    // The provider's type is public, but in a package that the client does not otherwise need.
+    public static bool IsFromVariable(IConfiguration? configuration, string key) =>
+        SupplierOf(configuration, key)?.GetType().Name == "EnvironmentVariablesConfigurationProvider";
+
     private static IConfigurationProvider? SupplierOf(IConfiguration? configuration, string key) =>
         ProvidersOf(configuration).LastOrDefault(provider => provider.TryGet(key, out _));
 

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -62,6 +63,29 @@ internal static class SettingsDirectoryRules
         // A build machine lacks the folder. Its tools get no server, rather than the one for development.
         if (BuildTool.Current is not null && options.ConnectionString == folder.Address && folder.Violation(options.Tls) is not null)
             options.ConnectionString = "";
+    }
+
+    /// <summary>
+    /// Whether the folder takes precedence over the host's own embedded server. A test can run in the Production environment too, but it
+    /// does not name the folder in a variable.
+    /// </summary>
+    public static bool IsDeployed(CoordinationOptions options, ICoordinationEndpoint server, IServiceProvider services) =>
+        options.Folder is { } folder
+        && server is IEmbeddedEndpoint { IsPerHost: true }
+        && services.GetService<IHostEnvironment>()?.IsDevelopment() != true
+        && SettingSources.IsFromVariable(services.GetService<IConfiguration>(), folder.Setting);
+
+    /// <summary>Returns an error if <c>Coordination:SettingsDirectory</c> is set but no client uses a folder, or null.</summary>
+    public static string? FindUnused(IServiceProvider services)
+    {
+        if (services.GetService<IConfiguration>() is not { } host || !IsSet(host.GetSection(ConventionalOptions.Name)))
+            return null;
+
+        OptionsFactory<CoordinationOptions> asWritten = new(services.GetServices<IConfigureOptions<CoordinationOptions>>(), []);
+        return services.GetServices<CoordinationBuilder>().Any(client => asWritten.Create(client.OptionsName).Folder is not null)
+            ? null
+            : "Coordination:SettingsDirectory is set, but there are several clients and each has a key. "
+                + "Set it in the section of one client, such as Coordination:<key>:SettingsDirectory.";
     }
 
     // Compare values, because the application can read the setting itself and pass it to any overload.

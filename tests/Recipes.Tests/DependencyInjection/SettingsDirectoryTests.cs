@@ -182,14 +182,42 @@ public sealed class SettingsDirectoryTests : IDisposable
         }
     }
 
-    [Fact]
-    public void A_deployed_client_does_not_fall_back_to_its_embedded_server_when_the_folder_is_missing()
+    [Theory]
+    [MemberData(nameof(Overloads))]
+    public void A_deployed_client_never_falls_back_to_its_embedded_server(string overload)
     {
+        Assert.Equal(Production, OptionsOf(Deployed(), overload).ConnectionString);
         Directory.Delete(Folder, recursive: true);
-        HostApplicationBuilder builder = Builder("{}");
+        Assert.Throws<OptionsValidationException>(() => OptionsOf(Deployed(), overload));
+
+        HostApplicationBuilder Deployed()
+        {
+            HostApplicationBuilder builder = Builder();
+
+            // The indexer writes to every source, so the test need not change the process's variables.
+            builder.Configuration.AddEnvironmentVariables("NO_SUCH_PREFIX_");
+            builder.Configuration[Setting] = Folder;
+            builder.Services.AddEmbeddedCoordinationServer();
+            return builder;
+        }
+    }
+
+    [Fact]
+    public void A_test_host_outside_Development_does_not_reach_the_servers_of_the_folder()
+    {
+        HostApplicationBuilder builder = Builder();
         builder.Services.AddEmbeddedCoordinationServer();
 
-        Assert.Throws<OptionsValidationException>(() => OptionsOf(builder, "section"));
+        Assert.Empty(OptionsOf(builder).ConnectionString);
+    }
+
+    [Fact]
+    public void A_folder_that_no_client_uses_stops_the_start()
+    {
+        HostApplicationBuilder builder = Builder();
+        builder.Services.AddKeyedCoordination("other", static options => options.ConnectionString = "other");
+
+        Assert.Contains("several clients", Assert.Throws<OptionsValidationException>(() => OptionsOf(builder, "keyed")).Message, StringComparison.Ordinal);
     }
 
     private static CoordinationOptions OptionsOf(HostApplicationBuilder builder, string overload = "default")

@@ -261,6 +261,7 @@ internal sealed class Connector
     // The TLS handshake has its own thread, because it reads certificate files and calls the application.
     private void BeginTls(ServerConnection connection, TlsSettings settings, TimeSpan now)
     {
+        bool hasSession = _session.State is SessionState.Connected or SessionState.Suspended;
         connection.Enter(ConnectionStage.Securing, now + HandshakeTimeout);
         if (!HelperThread.TryStart("coordination tls", Handshake, out string? noThread))
             Abandon(connection, "TLS: " + noThread, now);
@@ -271,7 +272,7 @@ internal sealed class Connector
             string failure = "";
             try
             {
-                connection.Certificate ??= settings.Certificate?.ReadOrKeep();
+                connection.Certificate ??= settings.Certificate?.ReadOrKeep(hasSession);
                 channel = TlsChannel.Open(connection.Socket, settings.For(connection.Host, connection.Certificate));
             }
             catch (Exception e)

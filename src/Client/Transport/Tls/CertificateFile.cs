@@ -33,8 +33,8 @@ internal sealed class CertificateFile(string file, TlsOptions options)
     public LoadedKeys Keys { get; } = new();
 
     /// <summary>Returns the certificate in the files, which is <see cref="Accepted"/> if they have not changed.</summary>
-    /// <exception cref="CryptographicException">The files are invalid, or their subject is not that of the accepted certificate.</exception>
-    public ClientCertificate Read()
+    /// <param name="hasSession">Whether the certificate is for an existing session, which must keep its subject.</param>
+    public ClientCertificate Read(bool hasSession = true)
     {
         string hash = Hash();
         ClientCertificate? accepted = Accepted;
@@ -45,18 +45,18 @@ internal sealed class CertificateFile(string file, TlsOptions options)
             _loaded is { } loaded && loaded.Hash == hash ? loaded : new(Keys.Load(file, options.KeyFile, options.KeyPassword), hash);
 
         // Under another identity, the session would keep its locks but could lose the permission to release them.
-        return accepted is null || accepted.Subject == found.Subject
+        return !hasSession || accepted is null || accepted.Subject == found.Subject
             ? found
             : throw new CryptographicException($"Its subject is {found.Subject} instead of {accepted.Subject}. Restart to change the client's identity.");
     }
 
     /// <summary>Returns the certificate in the files, or the accepted one while the files cannot be used.</summary>
-    public ClientCertificate ReadOrKeep()
+    public ClientCertificate ReadOrKeep(bool hasSession)
     {
         try
         {
             Objection = null;
-            return Read();
+            return Read(hasSession);
         }
         catch (Exception e) when (Accepted is { } accepted)
         {
