@@ -35,7 +35,8 @@ internal sealed class DashboardBackend
         var searches = new SearchViews(reader, _work, applications, options.ConfigurationPath);
         var znodes = new ZnodeViews(reader, inheritance, _work);
         var history = new HistoryViews(Client, options.ConfigurationPath);
-        var overview = new OverviewView(Client, new(Client, scans, applications, inheritance, _work), _work);
+        var ensemble = new EnsembleSampler(Client);
+        var overview = new OverviewView(Client, new(Client, scans, applications, inheritance, ensemble, _work), _work);
         Editor = new(Client, options.ConfigurationPath, options.Validate, logger, () =>
         {
             searches.ForgetRollouts();
@@ -57,7 +58,7 @@ internal sealed class DashboardBackend
             ["search"] = searches.SearchAsync,
             ["znode"] = znodes.ZnodeAsync,
             ["value"] = znodes.ValueAsync,
-            ["ensemble"] = (_, token) => EnsembleView.ReadAsync(Client, token),
+            ["ensemble"] = (_, token) => EnsembleView.ReadAsync(ensemble, token),
         };
     }
 

@@ -19,7 +19,7 @@ internal static class ApplicationChecks
         {
             if (HealthChecks.Check(job) is { } problem)
             {
-                findings.Add(new(Severity.Warning, "jobs", $"{job.Path}: {problem.Text}",
+                findings.Add(new(Severity.Warning, "jobs", $"{job.Path}: {problem.Message}",
                     "See its attempts with 'coordination jobs NAME' and --app or --path. Cancel a run that hangs, and pause a retired job."));
             }
         }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
 
@@ -28,6 +29,8 @@ internal sealed class DoctorCommand : CliCommand
         "The command changes nothing, and checks every application that you may read. "
         + "The exit code is 27 after an error, and 20 if no server answers.";
 
+    public static object ToJson(Finding finding) => new { finding.Severity, finding.Check, finding.Message, finding.Advice, finding.Paths };
+
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         if (call.Get(_maxZnodes) < 0)
@@ -41,7 +44,7 @@ internal sealed class DoctorCommand : CliCommand
             + $"{Formats.Count(errors, "error")}, {Formats.Count(warnings, "warning")}."
             + (found.Exists(static finding => finding.Check == "skipped") ? " The check is incomplete: see the notes." : "");
         call.Output.Result(
-            new { Errors = errors, Warnings = warnings, Findings = findings },
+            new { Errors = errors, Warnings = warnings, Findings = findings.Select(ToJson) },
             findings.SelectMany(static finding =>
                 new[] { $"{finding.Severity.ToString().ToLowerInvariant(),-8} {finding.Message}", $"{"",-8} {finding.Advice}", "" })
                 .Append(summary));
@@ -63,17 +66,14 @@ internal sealed class DoctorCommand : CliCommand
             new() { Timeout = options.ConnectTimeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
         List<Finding> findings =
         [
-            .. EnsembleChecks.Run(status), .. await ReachabilityCheck.RunAsync(status, cancellationToken), .. EnsembleChecks.NextFailure(status),
-            .. status.Servers.SelectMany(ServerChecks.Run), .. ServerChecks.Skipped(status),
-            .. SecurityChecks.Certificates(status, options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
+            .. await ReachabilityCheck.ExplainAsync(status, EnsembleFindings.Of(status, DateTimeOffset.UtcNow), cancellationToken),
+            .. SecurityChecks.OwnCertificates(options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
             .. SecurityChecks.AdminUsers(status), .. SettingChecks.Run(status),
         ];
         if (await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split)
             findings.Insert(0, split);
-        if (!status.HasQuorum)
+        if (!status.HasQuorum || findings.Exists(static finding => finding.Check == "restore-hold"))
             return (status, findings);
-        if (RestoreHoldCheck.Run(status) is { } hold)
-            return (status, [hold, .. findings]);
 
         try
         {
@@ -118,6 +118,6 @@ internal sealed class DoctorCommand : CliCommand
         findings.AddRange(await protection.RootsAsync(cancellationToken));
         findings.AddRange(await LedgerChecks.RunAsync(client, status, cancellationToken));
         findings.AddRange(await ApplicationChecks.RunAsync(client, tree.Map, cancellationToken));
-        findings.AddRange(await UsageChecks.QuotasAsync(client, status, protection, cancellationToken));
+        await UsageChecks.AddQuotasAsync(findings, client, status, protection, cancellationToken);
     }
 }

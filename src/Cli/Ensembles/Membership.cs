@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
@@ -55,7 +56,7 @@ internal static class Membership
         }
 
         Show(call, result);
-        if (VoterAdvice(result) is { } advice)
+        if (EnsembleChecks.VoterAdvice(result) is { } advice)
             call.Output.Warning(advice);
     }
 
@@ -86,15 +87,6 @@ internal static class Membership
                 .. IfTls(member.SecureClientAddress ?? "-"),
             ]));
     }
-
-    /// <summary>Returns advice if the number of voters is unsuitable, or else null.</summary>
-    public static string? VoterAdvice(QuorumConfiguration list) => list.Members.Count(static member => member.IsParticipant) switch
-    {
-        _ when list.IsHierarchical => null,
-        < 3 and var voters => $"An ensemble of {Formats.Count(voters, "voter")} stops when one fails.",
-        var voters when voters % 2 == 0 => Invariant($"{voters} voters tolerate no more failures than {voters - 1}."),
-        _ => null,
-    };
 
     private static bool ListsTlsPort(QuorumConfiguration list) => list.Members.Any(static member => member.SecureClientAddress is not null);
 

@@ -38,7 +38,7 @@ internal sealed class ProtectionChecks(ICoordinationClient client, EnsembleStatu
         if (subtrees.Count > MaxSubtrees)
             yield return Exposed("Other ACLs do", [.. subtrees.Skip(MaxSubtrees).SelectMany(static subtree => subtree)]);
 
-        if (registry.Applications.Count > 0 && StatusCommand.NotAsked(status).Any())
+        if (registry.Applications.Count > 0 && MemberReports.NotAsked(status).Any())
         {
             yield return new(Severity.Warning, "inherited-acls", "A member that was not asked may expose the applications' znodes.",
                 "Name every member in --server or the context.");

@@ -19,10 +19,11 @@ internal static class ReachabilityCheck
         Rejecting,
     }
 
-    public static Task<Finding[]> RunAsync(EnsembleStatus status, CancellationToken cancellationToken) => Task.WhenAll(
-        status.Servers.Where(static server => server.Role == ServerRole.Unreachable).Select(async server => new Finding(
-            Severity.Error, "reachability", $"{server.Address} did not answer. {server.Problem}",
-            await AdviseAsync(status, server, cancellationToken))));
+    /// <summary>Adds advice to the findings about servers that did not answer.</summary>
+    public static Task<Finding[]> ExplainAsync(EnsembleStatus status, IEnumerable<Finding> findings, CancellationToken cancellationToken) =>
+        Task.WhenAll(findings.Select(async finding => finding.Check == "reachability"
+            ? finding with { Advice = await AdviseAsync(status, status.Servers.First(server => server.Address == finding.Subject), cancellationToken) }
+            : finding));
 
     public static async Task<string> AdviseAsync(EnsembleStatus status, EnsembleServer server, CancellationToken cancellationToken) =>
         await ProbeAsync(server.Address, cancellationToken) switch

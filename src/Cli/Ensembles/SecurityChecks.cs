@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Servers;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
@@ -12,10 +12,9 @@ internal static class SecurityChecks
 {
     private const Permissions Changes = Permissions.Write | Permissions.Create | Permissions.Delete | Permissions.Admin;
 
-    public static IEnumerable<Finding> Certificates(EnsembleStatus status, TlsOptions tls, DateTimeOffset now)
+    public static IEnumerable<Finding> OwnCertificates(TlsOptions tls, DateTimeOffset now)
     {
-        List<(string Name, DateTimeOffset? Expiry)> certificates =
-            [.. status.Servers.SelectMany(server => CertificatesOf(server, now).DistinctBy(static found => found.Expiry?.UtcDateTime.Date))];
+        List<(string Name, DateTimeOffset? Expiry)> certificates = [];
         if (tls.Enabled)
         {
             SslClientAuthenticationOptions files = AdminHttp.ReadTls(tls);
@@ -27,13 +26,7 @@ internal static class SecurityChecks
                 certificates.Add(($"The certificate authority in {tls.AuthoritiesFile}", trust.CustomTrustStore.Max(ExpiryOf)));
         }
 
-        return from certificate in certificates
-               where certificate.Expiry < now.AddDays(30)
-               let date = certificate.Expiry!.Value.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)
-               select new Finding(
-                   certificate.Expiry < now.AddDays(7) ? Severity.Error : Severity.Warning, "certificate",
-                   $"{certificate.Name} {(certificate.Expiry < now ? "expired" : "expires")} on {date}.",
-                   "Issue a new certificate and replace the file. Servers with client.certReload=true load it without a restart.");
+        return ServerCertificates.Check(certificates, now);
     }
 
     public static IEnumerable<Finding> Encryption(EnsembleStatus status, TlsOptions tls)
@@ -83,18 +76,6 @@ internal static class SecurityChecks
                 "Set up a superuser, then restrict the ACL of / with 'coordination acl', or require client certificates.")]
             : [new(Severity.Note, "root-acl", "Clients must authenticate, and each one that does can change /.",
                 "To keep applications apart, add each with 'coordination app add', or set ACLs with 'coordination acl'.")];
-    }
-
-    /// <summary>The certificate that the tool was shown, and the earliest expiry in the chain of each port, as the server reports it.</summary>
-    private static IEnumerable<(string Name, DateTimeOffset? Expiry)> CertificatesOf(EnsembleServer server, DateTimeOffset now)
-    {
-        yield return ($"The certificate of {server.Address}", server.CertificateExpiry);
-        foreach (string port in (string[])["quorum", "client", "admin"])
-        {
-            string? metric = server.Metrics.GetValueOrDefault($"zk_{port}_tls_certificate_expiry_seconds");
-            if (int.TryParse(metric, CultureInfo.InvariantCulture, out int seconds))
-                yield return ($"The certificate for the {port} port of {server.Address}, or one of its issuers,", now.AddSeconds(seconds));
-        }
     }
 
     private static DateTimeOffset ExpiryOf(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());

@@ -14,26 +14,23 @@ internal sealed class StatusCommand()
         while sessions are held back after a restore. It is 20 if no server answers.
         """;
 
-    /// <summary>The members that could not be queried: they are not in the connection string and have no known client address.</summary>
-    public static IEnumerable<QuorumMember> NotAsked(EnsembleStatus status) => status.Servers.All(static server => server.Id is not null)
-        ? status.Configuration?.Members.Where(member => status.Servers.All(server => server.Id != member.Id)) ?? []
-        : [];
-
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
         await using CoordinationClient client = ClientSettings.CreateClient(options);
         EnsembleStatus status;
+        Finding[] findings;
         Finding? split;
         using (call.Output.Progress("Asking the servers"))
         {
-            status = ServerReport.WithCauses(
-                await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeDiagnostics = true }, cancellationToken));
+            status = await client.GetEnsembleStatusAsync(
+                new() { Timeout = options.ConnectTimeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
+            findings = [.. EnsembleFindings.Of(status, DateTimeOffset.UtcNow).Where(static finding => finding.NeedsAttention)];
+            status = ServerReport.WithCauses(status);
             split = await SplitCheck.RunAsync(call, client, status, cancellationToken);
         }
 
         FaultTolerance tolerance = FaultTolerance.Of(status);
-        EnsembleRisk[] risks = EnsembleRisks.Find(status);
         if (call.Json)
         {
             call.Output.Json(new
@@ -43,7 +40,8 @@ internal sealed class StatusCommand()
                 LeaderId = status.Leader?.Id,
                 FaultTolerance = split is null ? tolerance.Failures : null,
                 UnverifiedVoters = tolerance.Unverified,
-                Risks = risks.Select(static risk => new { risk.Check, risk.Message, risk.Advice }),
+                Risks = EnsembleRisks.Find(status).Select(static risk => new { risk.Check, risk.Message, risk.Advice }),
+                Findings = findings.Select(DoctorCommand.ToJson),
                 Servers = status.Servers.Select(server => ToJson(status, server)),
             });
         }
@@ -53,13 +51,13 @@ internal sealed class StatusCommand()
                 ["ID", "SERVER", "ROLE", "ZXID", "LAG", "LATENCY", "CONNS", "ZNODES"], status.Servers.Select(server => ToRow(status, server)));
             foreach (string problem in await DescribeProblemsAsync(status, cancellationToken))
                 call.Output.Warning(problem);
-            foreach (EnsembleRisk risk in risks)
-                call.Output.Warning(risk.ToString());
+            foreach (Finding finding in findings.Where(static finding => !HasOwnLine(finding)))
+                call.Output.Warning(finding.ToString());
             if (status.HasQuorum && split is null)
                 call.Output.Note($"{tolerance.Summary} {EnsembleRisks.Unverified(tolerance)}".TrimEnd());
         }
 
-        foreach (QuorumMember member in NotAsked(status))
+        foreach (QuorumMember member in MemberReports.NotAsked(status))
             call.Output.Note(Invariant($"Member {member.Id} on {member.Addresses[0].Host} is not shown. Add its client address to --server."));
         if (status.Servers.All(static server => server.Role == ServerRole.Unreachable))
             throw new CliException(
@@ -73,6 +71,9 @@ internal sealed class StatusCommand()
             : throw new CliException(
                 ExitCodes.CheckFailed, "No server is part of a quorum. A majority of the voters must be running and reach each other.");
     }
+
+    /// <summary>Whether a server's problem, the fault tolerance or the final error already says the same.</summary>
+    private static bool HasOwnLine(Finding finding) => finding.Check is "reachability" or "serving" or "tolerance" or "quorum" or "restore-hold";
 
     private static Task<string[]> DescribeProblemsAsync(EnsembleStatus status, CancellationToken cancellationToken) => Task.WhenAll(
         status.Servers.Where(static server => server.Problem is not null).Select(async server => server.Role == ServerRole.Unreachable

@@ -1,5 +1,6 @@
 using Coordination.Cli.Znodes;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
@@ -18,8 +19,8 @@ internal static class UsageChecks
             ? string.Join(", ", servers.Select(static server => server.Address))
             : null;
 
-    public static async Task<List<Finding>> QuotasAsync(
-        ICoordinationClient client, EnsembleStatus status, ProtectionChecks protection, CancellationToken cancellationToken)
+    public static async Task AddQuotasAsync(
+        List<Finding> findings, ICoordinationClient client, EnsembleStatus status, ProtectionChecks protection, CancellationToken cancellationToken)
     {
         List<StoredQuota> quotas;
         try
@@ -28,15 +29,19 @@ internal static class UsageChecks
         }
         catch (AccessDeniedException)
         {
-            return [new(Severity.Note, "skipped", "Quotas were not checked, because this identity may not read them.",
-                "Run the check as the superuser.")];
+            findings.Add(new(Severity.Note, "skipped", "Quotas were not checked, because this identity may not read them.",
+                "Run the check as the superuser."));
+            return;
         }
 
         string? Paths(Predicate<StoredQuota> condition) =>
             quotas.FindAll(condition) is [_, ..] found ? ZnodeOptions.Some([.. found.Select(static quota => quota.Path.Value)]) : null;
-        static bool IsNear(QuotaLimit limit) => limit.Used > 0 && limit.Used >= 0.8 * limit.Limit;
+        static bool IsNear(QuotaLimit limit) => QuotaChecks.IsNear(limit.Used, limit.Limit);
 
-        List<Finding> findings = [.. await protection.QuotasAsync(quotas, cancellationToken)];
+        findings.AddRange(await protection.QuotasAsync(quotas, cancellationToken));
+
+        // Unlike the metrics, the znodes give the path of every quota, also on Apache's servers.
+        findings.RemoveAll(static finding => finding.Check == "quota");
         if (Paths(static quota => quota.IsHard) is { } hard && NotEnforcing(status) is { } servers)
         {
             findings.Add(new(Severity.Warning, "quota", $"Hard quotas are not enforced on {servers}: {hard}.",
@@ -45,11 +50,8 @@ internal static class UsageChecks
 
         if (Paths(static quota => IsNear(quota.Znodes) || IsNear(quota.Bytes)) is { } full)
         {
-            findings.Add(new(Severity.Warning, "quota", $"These subtrees use 80% of their quota or more: {full}.",
-                "See 'coordination quota list'. Delete znodes, or raise the limit."));
+            findings.Add(new(Severity.Warning, "quota", $"These subtrees use 80% of their quota or more: {full}.", QuotaChecks.Advice));
         }
-
-        return findings;
     }
 
     /// <summary>Reports the top-level subtrees that use the most memory, based on at most <paramref name="limit"/> znodes.</summary>

@@ -24,7 +24,8 @@ export const ensemble = () => ({
         return [
             h('p', { class: 'summary', key: 'summary' },
                 h('strong', null, `${answering} of ${count(data.servers.length, 'server')} reporting`),
-                data.hasQuorum ? badge('Accepting writes', 'dot good') : answering > 0 && badge('No quorum', 'dot bad')),
+                data.acceptsWrites ? badge('Accepting writes', 'dot good')
+                    : answering > 0 && badge(data.hasQuorum ? 'Writes are failing' : 'No quorum', 'dot bad')),
             data.hasQuorum && h('p', { class: `note ${data.faultTolerance > 0 && !data.unverified ? 'good' : 'warn'}`, key: 'tolerance' }, data.tolerance),
             data.unverified && h('p', { class: 'note', key: 'unverified' }, data.unverified),
             ...data.risks.map((risk, i) => h('p', { class: `note ${risk.isSevere ? 'bad' : 'warn'}`, key: `risk-${i}` }, text(risk.text, 1000))),

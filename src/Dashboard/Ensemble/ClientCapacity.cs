@@ -9,7 +9,7 @@ internal static class ClientCapacity
     /// <summary>A member restores the watches of reconnecting clients until they fill this part of its memory for clients.</summary>
     private const double Usable = 7.0 / 8;
 
-    public static IEnumerable<EnsembleRisk> Check(EnsembleStatus status)
+    public static IEnumerable<Finding> Check(EnsembleStatus status)
     {
         EnsembleServer[] serving =
         [
@@ -32,11 +32,10 @@ internal static class ClientCapacity
             yield break;
 
         yield return new(
-            "client-memory",
+            Severity.Warning, "client-memory",
             Invariant($"If server {largest.Id} fails, the other members may not be able to take all of its clients: ")
             + Invariant($"connections and watches would need up to {needed / (1 << 20):0} MiB, and {available / (1 << 20):0} MiB are available."),
-            "Give the members more memory, or check the clients for a leak. See docs/server/memory.md.",
-            IsSevere: false);
+            "Give the members more memory, or check the clients for a leak. See docs/server/memory.md.");
     }
 
     private static double Bytes(EnsembleServer server, string name) =>

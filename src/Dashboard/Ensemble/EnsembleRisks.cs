@@ -3,18 +3,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
-/// <summary>A fault that clients may not notice until a member fails.</summary>
-/// <param name="Check">The name of the check in <c>doctor</c>.</param>
-internal sealed record EnsembleRisk(string Check, string Message, string Advice, bool IsSevere)
-{
-    public override string ToString() => $"{Message} {Advice}";
-}
-
-/// <summary>Finds the risks that the dashboard, <c>status</c> and <c>doctor</c> show. The servers supply the causes.</summary>
+/// <summary>Finds the faults that clients may not notice until a member fails. The servers supply the causes.</summary>
 internal static class EnsembleRisks
 {
     /// <summary>Returns the risks, with causes before their symptoms.</summary>
-    public static EnsembleRisk[] Find(EnsembleStatus status) =>
+    public static Finding[] Find(EnsembleStatus status) =>
     [
         .. DuplicateIds(status), .. LoopbackNames(status), .. FailedChecks(status), .. DifferingSettings(status), .. NonVoters(status),
         .. ClientCapacity.Check(status),
@@ -25,51 +18,50 @@ internal static class EnsembleRisks
         ? $"The connections and settings of voter{(voters.Count == 1 ? "" : "s")} {string.Join(", ", voters)} are unverified."
         : null;
 
-    private static IEnumerable<EnsembleRisk> DuplicateIds(EnsembleStatus status) =>
+    private static IEnumerable<Finding> DuplicateIds(EnsembleStatus status) =>
         from line in MemberReports.DuplicateIds(status)
         let addresses = status.Servers.Where(server => server.Id == line.Id).Select(static server => server.Address).ToArray()
         let names = addresses.Length > 1 ? $": {string.Join(", ", addresses)}" : ""
-        select new EnsembleRisk("duplicate-id", Invariant($"More than one server has the id {line.Id}{names}."), Sentence(line.Text), IsSevere: true);
+        select new Finding(Severity.Error, "duplicate-id", Invariant($"More than one server has the id {line.Id}{names}."), Sentence(line.Text));
 
-    private static IEnumerable<EnsembleRisk> LoopbackNames(EnsembleStatus status) =>
+    private static IEnumerable<Finding> LoopbackNames(EnsembleStatus status) =>
         from server in status.Servers
         let text = server.Diagnostics.GetValueOrDefault("loopback_address")
         where text is not null
-        select new EnsembleRisk("own-address", $"The other members cannot connect to {Name(server)}.", Sentence(text), IsSevere: true);
+        select new Finding(Severity.Error, "own-address", $"The other members cannot connect to {Name(server)}.", Sentence(text));
 
-    private static IEnumerable<EnsembleRisk> FailedChecks(EnsembleStatus status) =>
+    private static IEnumerable<Finding> FailedChecks(EnsembleStatus status) =>
         from server in status.Servers
         from check in MemberReports.Checks(server)
         where check.Failure is not null
         group Name(server) by check into reporters
-        select new EnsembleRisk(
-            "peers", Invariant($"New connections to voter {reporters.Key.Voter} fail from {string.Join(" and ", reporters)}."),
-            Sentence(reporters.Key.Failure!), IsSevere: true);
+        select new Finding(
+            Severity.Error, "peers", Invariant($"New connections to voter {reporters.Key.Voter} fail from {string.Join(" and ", reporters)}."),
+            Sentence(reporters.Key.Failure!));
 
     // Both members of a pair report their difference, so keep one of the two lines.
-    private static IEnumerable<EnsembleRisk> DifferingSettings(EnsembleStatus status) =>
+    private static IEnumerable<Finding> DifferingSettings(EnsembleStatus status) =>
         from server in status.Servers
         from line in MemberReports.Lines(server, "differs")
         let own = server.Id.GetValueOrDefault()
-        group new EnsembleRisk(
-            "differing-settings",
+        group new Finding(
+            Severity.Warning, "differing-settings",
             Invariant($"According to {Name(server)}, voter {line.Id} has a different {line.Name}."),
-            Sentence(line.Text),
-            IsSevere: false)
+            Sentence(line.Text))
         by (line.Name, Math.Min(own, line.Id), Math.Max(own, line.Id)) into pair
         select pair.First();
 
-    private static IEnumerable<EnsembleRisk> NonVoters(EnsembleStatus status)
+    private static IEnumerable<Finding> NonVoters(EnsembleStatus status)
     {
         if (status.Configuration is not { } members)
             return [];
 
         IEnumerable<long> following = status.Servers.Where(static server => server.Role == ServerRole.Follower)
             .Select(static server => server.Id).OfType<long>().Union(MemberReports.InSync(status) ?? []);
-        return following.Where(id => members.Find(id) is null).Order().Select(id => new EnsembleRisk(
-            "non-voters", Invariant($"Server {id} serves clients, but is not a member, so it has no vote."),
+        return following.Where(id => members.Find(id) is null).Order().Select(id => new Finding(
+            Severity.Warning, "non-voters", Invariant($"Server {id} serves clients, but is not a member, so it has no vote."),
             $"Run '{AddCommand(id, status.Servers.FirstOrDefault(server => server.Id == id), members)}' as the superuser, "
-            + "or stop the server if you have removed it.", IsSevere: false));
+            + "or stop the server if you have removed it."));
     }
 
     private static string AddCommand(long id, EnsembleServer? server, QuorumConfiguration members)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
@@ -49,6 +50,11 @@ internal static class MemberReports
     /// <summary>Whether the server calls itself a follower although it has no vote.</summary>
     public static bool FollowsWithoutVote(EnsembleStatus status, EnsembleServer server) =>
         server.Role == ServerRole.Follower && IsVoter(status, server) == false;
+
+    /// <summary>The members that could not be queried: they are not in the connection string and have no known client address.</summary>
+    public static IEnumerable<QuorumMember> NotAsked(EnsembleStatus status) => status.Servers.All(static server => server.Id is not null)
+        ? status.Configuration?.Members.Where(member => status.Servers.All(server => server.Id != member.Id)) ?? []
+        : [];
 
     private static long? ParseId(string? text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : null;
 }

@@ -9,22 +9,29 @@ internal static class EnsembleView
 {
     public static EnsembleStatusOptions Probe { get; } = new() { Timeout = TimeSpan.FromSeconds(2), IncludeDiagnostics = true };
 
-    public static async Task<JsonObject?> ReadAsync(ICoordinationClient client, CancellationToken cancellationToken)
+    public static async Task<JsonObject?> ReadAsync(EnsembleSampler ensemble, CancellationToken cancellationToken)
     {
-        EnsembleStatus status = await client.GetEnsembleStatusAsync(Probe, cancellationToken);
+        EnsembleStatus status = await ensemble.ReadAsync(cancellationToken);
+        IReadOnlyList<Finding> findings = EnsembleFindings.Of(status, DateTimeOffset.UtcNow);
         FaultTolerance tolerance = FaultTolerance.Of(status);
         return new()
         {
             ["time"] = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
             ["hasQuorum"] = status.HasQuorum,
+            ["acceptsWrites"] = EnsembleFindings.AcceptsWrites(status, findings),
             ["faultTolerance"] = tolerance.Failures,
             ["tolerance"] = tolerance.Summary,
             ["unverified"] = EnsembleRisks.Unverified(tolerance),
             ["risks"] = ViewJson.List(
-                EnsembleRisks.Find(status).Select(static risk => new JsonObject { ["text"] = risk.ToString(), ["isSevere"] = risk.IsSevere })),
-            ["servers"] = ViewJson.List(status.Servers.Select(server => Describe(status, server))),
+                from finding in findings
+                where finding.NeedsAttention && !HasOwnPlace(finding)
+                select new JsonObject { ["text"] = finding.ToString(), ["isSevere"] = finding.Severity == Severity.Error }),
+            ["servers"] = ViewJson.List(ServerReport.WithCauses(status).Servers.Select(server => Describe(status, server))),
         };
     }
+
+    /// <summary>Whether a server's card or the page's summary already says the same.</summary>
+    private static bool HasOwnPlace(Finding finding) => finding.Check is "reachability" or "serving" or "tolerance" or "quorum";
 
     private static JsonObject Describe(EnsembleStatus status, EnsembleServer server) => new()
     {

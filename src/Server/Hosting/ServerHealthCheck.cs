@@ -18,7 +18,7 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
 
         try
         {
-            return Evaluate(await server.Status.GetAsync(_timeout, cancellationToken));
+            return Evaluate(await server.Status.GetAsync(_timeout, cancellationToken), context.Registration.FailureStatus);
         }
         catch (InvalidOperationException e)
         {
@@ -29,31 +29,32 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
             return Failed(Invariant($"The server did not respond within {_timeout.TotalSeconds} s."), e);
         }
 
-        HealthCheckResult Evaluate(ServerStatus status)
-        {
-            Dictionary<string, object> data = new(StringComparer.Ordinal)
-            {
-                ["mode"] = status.Mode,
-                ["zxid"] = string.Create(CultureInfo.InvariantCulture, $"0x{status.LastZxid:x}"),
-            };
-            if (status.ServerId is { } sid)
-                data["server"] = sid;
-            if (status.IsReadOnly)
-                return HealthCheckResult.Degraded("There is no leader. The server is in read-only mode.", null, data);
-            if (!status.IsServing)
-                return Failed(
-                    "There is no leader. Either no quorum of the ensemble is running, or this server cannot reach it.", null, data);
-            if (status.IsHeld)
-                return Failed(status.NotReadyReason!, null, data);
-            if (!status.RefusesWrites && status.IsMemoryNearlyFull)
-                return HealthCheckResult.Degraded($"Serving ({status.Mode}), but the tree has nearly reached its memory limit.", null, data);
-            return status.RefusesWrites
-                ? HealthCheckResult.Degraded(
-                    $"Serving ({status.Mode}), but writes are rejected because free disk space is below the reserve.", null, data)
-                : HealthCheckResult.Healthy($"Serving ({status.Mode}).", data);
-        }
+        HealthCheckResult Failed(string description, Exception? exception = null) => new(context.Registration.FailureStatus, description, exception);
+    }
 
-        HealthCheckResult Failed(string description, Exception? exception = null, IReadOnlyDictionary<string, object>? data = null) =>
-            new(context.Registration.FailureStatus, description, exception, data);
+    /// <summary>A server that is not ready is never healthy. It is only degraded if it still answers every request at once.</summary>
+    public static HealthCheckResult Evaluate(ServerStatus status, HealthStatus failure)
+    {
+        Dictionary<string, object> data = new(StringComparer.Ordinal)
+        {
+            ["mode"] = status.Mode,
+            ["zxid"] = string.Create(CultureInfo.InvariantCulture, $"0x{status.LastZxid:x}"),
+        };
+        if (status.ServerId is { } sid)
+            data["server"] = sid;
+
+        string serving = $"Serving ({status.Mode})";
+        (HealthStatus health, string description) = status switch
+        {
+            { IsReadOnly: true } => (HealthStatus.Degraded, "There is no leader. The server is in read-only mode."),
+            { IsServing: false } => (failure, "There is no leader. Either no quorum of the ensemble is running, or this server cannot reach it."),
+            { RefusesWrites: true, IsHeld: false } =>
+                (HealthStatus.Degraded, $"{serving}, but writes are rejected because free disk space is below the reserve."),
+            { NotReadyReason: { } reason } => (failure, reason),
+            { IsMemoryNearlyFull: true } => (HealthStatus.Degraded, $"{serving}, but the tree has nearly reached its memory limit."),
+            _ when status["digest_mismatches_count"] > 0 => (HealthStatus.Degraded, $"{serving}, but the tree has not matched its recorded digest."),
+            _ => (HealthStatus.Healthy, $"{serving}."),
+        };
+        return new(health, description, exception: null, data);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Coordination.Cli.Ensembles;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
@@ -79,6 +80,10 @@ public sealed class DoctorTests
     [InlineData("fsync Warning", "disk_slow=1")]
     [InlineData("", "disk_slow=0")]
     [InlineData("memory Warning", "memory_tree_bytes=81 memory_tree_limit_bytes=100")]
+    [InlineData("memory Warning", "memory_tree_bytes=96 memory_tree_limit_bytes=100")]
+    [InlineData("memory Warning", "memory_tree_bytes=90 memory_tree_limit_bytes=100 memory_rejected_writes=1")]
+    [InlineData("memory Error", "memory_tree_bytes=96 memory_tree_limit_bytes=100 memory_rejected_writes=1")]
+    [InlineData("memory Error", "memory_tree_bytes=99 memory_tree_limit_bytes=100")]
     [InlineData("descriptors Warning", "open_file_descriptor_count=900 max_file_descriptor_count=1024")]
     [InlineData("", "open_file_descriptor_count=-1 max_file_descriptor_count=-1")]
     [InlineData("digest Error", "digest_mismatches_count=1")]
@@ -110,9 +115,8 @@ public sealed class DoctorTests
     [InlineData(29, "certificate Warning")]
     [InlineData(6, "certificate Error")]
     public void Doctor_reports_a_certificate_that_expires_soon(int days, string expected) =>
-        Assert.Equal(expected, Describe(SecurityChecks.Certificates(
-            new() { Servers = [Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }] }, new(),
-                DateTimeOffset.UnixEpoch)));
+        Assert.Equal(expected, Describe(ServerCertificates.Check(
+            Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }, DateTimeOffset.UnixEpoch)));
 
     [Theory]
     [InlineData("259200", "certificate Error")]
@@ -122,8 +126,7 @@ public sealed class DoctorTests
     {
         Dictionary<string, string> metrics = new() { ["zk_quorum_tls_certificate_expiry_seconds"] = seconds };
 
-        Assert.Equal(expected, Describe(SecurityChecks.Certificates(
-            new() { Servers = [Healthy with { Metrics = metrics }] }, new(), DateTimeOffset.UnixEpoch)));
+        Assert.Equal(expected, Describe(ServerCertificates.Check(Healthy with { Metrics = metrics }, DateTimeOffset.UnixEpoch)));
     }
 
     private static string Describe(IEnumerable<Finding> findings) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Coordination.Dashboard;
 
 namespace Coordination.Cli;
 
@@ -9,31 +10,16 @@ internal static class Formats
     /// <summary>Formats a zxid or a session id. JSON uses this form too, because many JSON readers round 64-bit numbers.</summary>
     public static string Hex(long value) => $"0x{value:x}";
 
-    /// <summary>Formats a count with its noun, such as <c>1,200 znodes</c>.</summary>
-    public static string Count(long count, string noun) => Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
+    public static string Count(long count, string noun) => Quantities.Count(count, noun);
 
-    public static string Bytes(long bytes) => bytes switch
-    {
-        < 1 << 10 => Invariant($"{bytes} B"),
-        < 1 << 20 => Invariant($"{bytes / 1024.0:0.#} KiB"),
-        < 1 << 30 => Invariant($"{bytes / 1048576.0:0.#} MiB"),
-        _ => Invariant($"{bytes / 1073741824.0:0.#} GiB"),
-    };
+    public static string Bytes(long bytes) => Quantities.Bytes(bytes);
 
     /// <summary>Formats a time as ISO 8601 in UTC.</summary>
     public static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    public static string Date(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+    public static string Date(DateTimeOffset time) => Quantities.Date(time);
 
-    /// <summary>Formats a duration with its two largest units, such as <c>3m 20s</c>.</summary>
-    public static string Duration(TimeSpan span) => span.TotalSeconds switch
-    {
-        < 1 => Invariant($"{Math.Max(0, (int)span.TotalMilliseconds)}ms"),
-        < 60 => Invariant($"{span.Seconds}s"),
-        < 3600 => Invariant($"{span.Minutes}m {span.Seconds}s"),
-        < 86400 => Invariant($"{span.Hours}h {span.Minutes}m"),
-        _ => Invariant($"{span.Days}d {span.Hours}h"),
-    };
+    public static string Duration(TimeSpan span) => Quantities.Duration(span);
 
     /// <summary>Parses <c>500ms</c>, <c>30s</c>, <c>5m</c>, <c>1h30m</c>, <c>7d</c>, <c>00:00:30</c> or a number of seconds.</summary>
     public static TimeSpan? ParseDuration(string text)

@@ -1,14 +1,15 @@
 using System.Globalization;
 using Coordination.Client;
 
-namespace Coordination.Cli.Ensembles;
+namespace Coordination.Dashboard;
 
-/// <summary>The checks of <c>doctor</c> that look at one server's status and metrics.</summary>
+/// <summary>The checks that look at one server's status and metrics.</summary>
 internal static class ServerChecks
 {
     // Servers are sampled at slightly different times, so a healthy but busy ensemble can show a lag of thousands of transactions.
     private const long MaxLag = 10_000;
     private const long GiB = 1L << 30;
+    private const string SlowFsyncEvent = "400";
 
     private static readonly TimeSpan MaxAverageLatency = TimeSpan.FromMilliseconds(100);
 
@@ -20,7 +21,7 @@ internal static class ServerChecks
 
         if (server.Lag > MaxLag)
         {
-            yield return new(Severity.Warning, "lag", $"{name} is {Formats.Count(server.Lag.Value, "transaction")} behind the leader.",
+            yield return new(Severity.Warning, "lag", $"{name} is {Quantities.Count(server.Lag.Value, "transaction")} behind the leader.",
                 "Run the check again. If the lag stays, check the member's disk and network.");
         }
 
@@ -28,7 +29,7 @@ internal static class ServerChecks
         if (server.AverageLatency > MaxAverageLatency && server.PacketsReceived >= 100)
         {
             yield return new(Severity.Warning, "latency",
-                $"{name} takes {Formats.Duration(server.AverageLatency.Value)} on average to answer a request.",
+                $"{name} takes {Quantities.Duration(server.AverageLatency.Value)} on average to answer a request.",
                 "Check its CPU, and put dataLogDir on a fast disk of its own.");
         }
 
@@ -39,31 +40,31 @@ internal static class ServerChecks
     /// <summary>Reports the checks that could not run, so that missing findings are not mistaken for health.</summary>
     public static IEnumerable<Finding> Skipped(EnsembleStatus status)
     {
-        string Names(Func<EnsembleServer, bool> condition) =>
-            string.Join(", ", status.Servers.Where(server => server.Problem is null && condition(server))
-                .Select(static server => server.Address));
+        if (WithoutMetrics(status) is { } silent)
+            yield return silent;
 
-        if (Names(static server => server.Metrics.Count == 0) is [_, ..] silent)
-        {
-            yield return new(Severity.Note, "skipped",
-                $"Disk space, memory, file descriptors and AdminServer access were not checked on {silent}.",
-                "Add mntr to 4lw.commands.whitelist.");
-        }
-
-        if (Names(static server => server.Diagnostics.Count == 0) is [_, ..] unexplained)
+        if (Names(status, static server => server.Diagnostics.Count == 0) is [_, ..] unexplained)
         {
             yield return new(Severity.Note, "skipped", $"Settings and logged problems were not checked on {unexplained}.",
                 "Only Coordination 0.2 or later reports them, with mntr or diag in 4lw.commands.whitelist.");
         }
 
-        if (Names(static server => server.Metrics.Count > 0 && Metric(server, "disk_free_bytes") is null) is [_, ..] older)
+        if (Names(status, static server => server.Metrics.Count > 0 && Metric(server, "disk_free_bytes") is null) is [_, ..] older)
             yield return new(Severity.Note, "skipped", $"Disk space is not reported by {older}.", "Check dataDir and dataLogDir on the host.");
     }
+
+    public static Finding? WithoutMetrics(EnsembleStatus status) => Names(status, static server => server.Metrics.Count == 0) is [_, ..] silent
+        ? new(Severity.Note, "skipped", $"Disk space, memory, file descriptors and AdminServer access were not checked on {silent}.",
+            "Add mntr to 4lw.commands.whitelist.")
+        : null;
 
     public static long? Metric(EnsembleServer server, string name) =>
         long.TryParse(server.Metrics.GetValueOrDefault($"zk_{name}"), NumberStyles.None, CultureInfo.InvariantCulture, out long value)
             ? value
             : null;
+
+    private static string Names(EnsembleStatus status, Func<EnsembleServer, bool> condition) =>
+        string.Join(", ", status.Servers.Where(server => server.Problem is null && condition(server)).Select(static server => server.Address));
 
     private static IEnumerable<Finding> Disk(EnsembleServer server)
     {
@@ -72,15 +73,18 @@ internal static class ServerChecks
         {
             // Report an error before writes fail: by default, the server rejects writes at half of the error threshold used here.
             yield return new(free < Math.Min(total / 10, 2 * GiB) ? Severity.Error : Severity.Warning, "disk",
-                $"{server.Address} has {Formats.Bytes(free)} of {Formats.Bytes(total)} of disk space left.",
+                $"{server.Address} has {Quantities.Bytes(free)} of {Quantities.Bytes(total)} of disk space left.",
                 "Free or add space, or lower coordination.retainHistoryInMinutes. A nearly full disk stops writes.");
         }
 
         if (Metric(server, "disk_rejected_writes") is > 0 and long rejected)
         {
             yield return new(Severity.Warning, "disk",
-                $"{server.Address} has rejected {Formats.Count(rejected, "write")} because a disk was nearly full.",
-                "Free or add space on every member.");
+                $"{server.Address} has rejected {Quantities.Count(rejected, "write")} because a disk was nearly full.",
+                "Free or add space on every member.")
+            {
+                IsPast = true,
+            };
         }
 
         if (Metric(server, "disk_slow") > 0)
@@ -92,8 +96,11 @@ internal static class ServerChecks
 
         if (Metric(server, "fsync_threshold_exceed_count") is > 0 and long slow)
         {
-            yield return new(Severity.Warning, "fsync", $"{server.Address} has had {Formats.Count(slow, "slow fsync")}.",
-                "Put dataLogDir on a fast disk of its own.");
+            yield return new(Severity.Warning, "fsync", $"{server.Address} has had {Quantities.Count(slow, "slow fsync")}.",
+                "Put dataLogDir on a fast disk of its own.")
+            {
+                IsPast = !ServerReport.HasLogged(server, SlowFsyncEvent),
+            };
         }
 
         if (Metric(server, "digest_mismatches_count") > 0)
@@ -106,16 +113,31 @@ internal static class ServerChecks
     private static IEnumerable<Finding> Resources(EnsembleServer server)
     {
         if (NearLimit(server, "memory_tree_bytes", "memory_tree_limit_bytes") is { } memory)
-        {
-            yield return new(Severity.Warning, "memory", Invariant($"The znodes on {server.Address} use {memory}% of their memory limit."),
-                "Delete znodes, or give the server more memory. At the limit, it rejects writes that add data.");
-        }
+            yield return Memory(server, memory);
 
         if (NearLimit(server, "open_file_descriptor_count", "max_file_descriptor_count") is { } files)
         {
             yield return new(Severity.Warning, "descriptors", Invariant($"{server.Address} uses {files}% of its file descriptors."),
                 "Raise the limit (LimitNOFILE in systemd), or find the clients that leak connections.");
         }
+    }
+
+    private static Finding Memory(EnsembleServer server, int percent)
+    {
+        // A tree rarely reaches its limit exactly, because the write that would cross it is rejected.
+        bool isFull = percent >= 99 || (percent >= 95 && Metric(server, "memory_rejected_writes") > 0);
+        string message = Invariant($"The znodes on {server.Address} use {percent}% of their memory limit.");
+        if (ApplicationSize.Of(server).MaxBy(static size => size.MemoryBytes) is { } largest
+            && largest.MemoryBytes > Metric(server, "memory_tree_limit_bytes") / 4)
+        {
+            message += $" The application '{largest.Name}' uses {Quantities.Bytes(largest.MemoryBytes)} in {Quantities.Count(largest.Znodes, "znode")}.";
+        }
+
+        return new(isFull ? Severity.Error : Severity.Warning, "memory", message,
+            $"Delete znodes, or give the server more memory. {(isFull ? "Until then" : "At the limit")}, it rejects writes that add data.")
+        {
+            StopsWrites = isFull,
+        };
     }
 
     /// <summary>Returns the usage as a percentage of the limit, or null if it is below 80%.</summary>

@@ -1,8 +1,8 @@
 using Coordination.Client;
 
-namespace Coordination.Cli.Ensembles;
+namespace Coordination.Dashboard;
 
-/// <summary>Reports, for <c>status</c> and <c>doctor</c>, that the servers are still refusing new sessions after a restore.</summary>
+/// <summary>Reports that the servers are still refusing new sessions after a restore.</summary>
 internal static class RestoreHoldCheck
 {
     /// <summary>Returns null if the servers accept sessions.</summary>
@@ -10,7 +10,7 @@ internal static class RestoreHoldCheck
         (status.Leader is { } leader ? leader.RestoreHold : status.Servers.Min(static server => server.RestoreHold)) is { } remaining
             ? new(
                 Severity.Error, "restore-hold",
-                $"After a restore, the servers reject new sessions for {Formats.Duration(remaining)} more, because old clients may still "
+                $"After a restore, the servers reject new sessions for {Quantities.Duration(remaining)} more, because old clients may still "
                 + "rely on their locks.",
                 "Wait, or stop every client of the old ensemble and run 'coordination end-hold'.")
             : null;

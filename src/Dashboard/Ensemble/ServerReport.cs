@@ -1,15 +1,16 @@
 using System.Globalization;
 using Coordination.Client;
 
-namespace Coordination.Cli.Ensembles;
+namespace Coordination.Dashboard;
 
 /// <summary>
-/// Converts a server's reply to the four-letter command <c>diag</c> into findings for <c>doctor</c>. The server supplies the messages, so a
+/// Converts a server's reply to the four-letter command <c>diag</c> into findings. The server supplies the messages, so a
 /// new kind of fault needs no code here.
 /// </summary>
 internal static class ServerReport
 {
-    private const string ConnectionLimitEvent = "203";
+    /// <summary>The checks for the log events that say that a limit has rejected a client.</summary>
+    private static readonly Dictionary<string, string> LimitChecks = new(StringComparer.Ordinal) { ["203"] = "connections", ["943"] = "watches" };
 
     public static IEnumerable<Finding> Findings(EnsembleServer server)
     {
@@ -18,7 +19,10 @@ internal static class ServerReport
         if (server.Diagnostics.GetValueOrDefault("not_ready") is { } reason)
         {
             yield return new(Severity.Error, "serving", $"{server.Address} is not ready. {reason}",
-                log.Length > 0 ? "See what it has logged, below." : "Run the check again. If this lasts, read the server's log.");
+                log.Length > 0 ? "See what it has logged, below." : "Run the check again. If this lasts, read the server's log.")
+            {
+                StopsWrites = true,
+            };
         }
         else if (isOut)
         {
@@ -34,8 +38,8 @@ internal static class ServerReport
                 $"{server.Address}: {entry.Text}", entry.Source);
         }
 
-        foreach (Entry entry in Entries(server).Where(static entry => entry.Event == ConnectionLimitEvent))
-            yield return new(Severity.Warning, "connections", $"{server.Address}: {entry.Text}", entry.Source);
+        foreach (Entry entry in Entries(server).Where(static entry => LimitChecks.ContainsKey(entry.Event)))
+            yield return new(Severity.Warning, LimitChecks[entry.Event], $"{server.Address}: {entry.Text}", entry.Source);
     }
 
     /// <summary>Replaces the SDK's generic description of each server's problem with the cause that the server itself reports.</summary>
@@ -48,13 +52,16 @@ internal static class ServerReport
     public static bool? Setting(EnsembleServer server, string name) =>
         server.Diagnostics.GetValueOrDefault($"setting.{name}") is { } value ? value == "yes" : null;
 
+    /// <summary>Whether the server has logged the event in the last few minutes.</summary>
+    public static bool HasLogged(EnsembleServer server, string eventId) => Array.Exists(Entries(server), entry => entry.Event == eventId);
+
     private static string? Cause(EnsembleServer server) =>
         server.Role is ServerRole.NotServing or ServerRole.ReadOnly && Log(server) is [_, ..] log
             ? string.Join(' ', log.Select(static cause => cause.Text))
             : server.Diagnostics.GetValueOrDefault("not_ready");
 
     /// <summary>The entries that can explain why a server is not serving.</summary>
-    private static Entry[] Log(EnsembleServer server) => [.. Entries(server).Where(static entry => entry.Event != ConnectionLimitEvent)];
+    private static Entry[] Log(EnsembleServer server) => [.. Entries(server).Where(static entry => !LimitChecks.ContainsKey(entry.Event))];
 
     private static Entry[] Entries(EnsembleServer server)
     {
@@ -62,7 +69,7 @@ internal static class ServerReport
         while (server.Diagnostics.GetValueOrDefault($"log.{entries.Count}")?.Split('\t', 4) is [var level, var id, var age, var text])
         {
             string when = uint.TryParse(age, NumberStyles.None, CultureInfo.InvariantCulture, out uint milliseconds)
-                ? $"{Formats.Duration(TimeSpan.FromMilliseconds(milliseconds))} ago"
+                ? $"{Quantities.Duration(TimeSpan.FromMilliseconds(milliseconds))} ago"
                 : "long ago";
             entries.Add(new(id, level == "error", $"{text.TrimEnd('.')}.", $"The server logged this {when} as event {id}."));
         }

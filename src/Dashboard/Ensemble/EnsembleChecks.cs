@@ -1,10 +1,9 @@
 using Coordination.Client;
-using Coordination.Dashboard;
 using Coordination.Protocol;
 
-namespace Coordination.Cli.Ensembles;
+namespace Coordination.Dashboard;
 
-/// <summary>The checks of <c>doctor</c> that compare servers.</summary>
+/// <summary>The checks that compare servers.</summary>
 internal static class EnsembleChecks
 {
     public static IEnumerable<Finding> Run(EnsembleStatus status)
@@ -37,8 +36,8 @@ internal static class EnsembleChecks
     /// <summary>Reports what could keep the ensemble from surviving the failure of a member.</summary>
     public static IEnumerable<Finding> NextFailure(EnsembleStatus status)
     {
-        foreach (EnsembleRisk risk in EnsembleRisks.Find(status))
-            yield return new(risk.IsSevere ? Severity.Error : Severity.Warning, risk.Check, risk.Message, risk.Advice);
+        foreach (Finding risk in EnsembleRisks.Find(status))
+            yield return risk;
 
         FaultTolerance tolerance = FaultTolerance.Of(status);
         if (status.HasQuorum && tolerance.Failures is null)
@@ -52,9 +51,18 @@ internal static class EnsembleChecks
         }
     }
 
+    /// <summary>Returns advice if the number of voters is unsuitable, or else null.</summary>
+    public static string? VoterAdvice(QuorumConfiguration list) => list.Members.Count(static member => member.IsParticipant) switch
+    {
+        _ when list.IsHierarchical => null,
+        < 3 and var voters => $"An ensemble of {Quantities.Count(voters, "voter")} stops when one fails.",
+        var voters when voters % 2 == 0 => Invariant($"{voters} voters tolerate no more failures than {voters - 1}."),
+        _ => null,
+    };
+
     private static IEnumerable<Finding> Members(EnsembleStatus status, QuorumConfiguration configuration)
     {
-        if (Membership.VoterAdvice(configuration) is { } problem)
+        if (VoterAdvice(configuration) is { } problem)
             yield return new(Severity.Warning, "voters", problem, "Use three or five voters. Change them with 'coordination members'.");
 
         QuorumMember[] voters = [.. configuration.Members.Where(static member => member.IsParticipant)];
@@ -72,7 +80,7 @@ internal static class EnsembleChecks
                 "Bring the others back before you restart any member.");
         }
 
-        foreach (QuorumMember member in StatusCommand.NotAsked(status))
+        foreach (QuorumMember member in MemberReports.NotAsked(status))
             yield return new(Severity.Note, "skipped", Invariant($"Member {member.Id} on {member.Addresses[0].Host} was not checked."),
                 "Add its client address to --server.");
     }

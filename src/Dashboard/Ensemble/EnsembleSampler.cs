@@ -1,0 +1,32 @@
+using System.Diagnostics;
+using Coordination.Client;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Reads the servers' status for the pages. It reuses their metrics briefly, because <c>mntr</c> makes a server measure its files.</summary>
+internal sealed class EnsembleSampler(ICoordinationClient client)
+{
+    private static readonly TimeSpan ReuseFor = TimeSpan.FromSeconds(3);
+
+    private volatile Sample? _latest;
+
+    public async Task<EnsembleStatus> ReadAsync(CancellationToken cancellationToken)
+    {
+        if (_latest is { } known && Stopwatch.GetElapsedTime(known.TakenAt) < ReuseFor)
+        {
+            EnsembleStatus current = await client.GetEnsembleStatusAsync(EnsembleView.Probe, cancellationToken);
+            if (Roles(current).SequenceEqual(Roles(known.Status)))
+                return current with { Servers = [.. current.Servers.Zip(known.Status.Servers, static (now, old) => now with { Metrics = old.Metrics })] };
+        }
+
+        EnsembleStatus status = await client.GetEnsembleStatusAsync(
+            new() { Timeout = EnsembleView.Probe.Timeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
+        _latest = new(status, Stopwatch.GetTimestamp());
+        return status;
+    }
+
+    private static IEnumerable<(string Address, ServerRole Role)> Roles(EnsembleStatus status) =>
+        status.Servers.Select(static server => (server.Address, server.Role));
+
+    private sealed record Sample(EnsembleStatus Status, long TakenAt);
+}
