@@ -173,3 +173,45 @@ tests:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationWatchesRejected", alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'disk_slow{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'disk_slow{job="coordination", instance="good"}', values: '1 1 0x30' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationSlowDisk", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'application_znodes{job="coordination", instance="bad", key="billing"}', values: '10x30' }
+      - { series: 'application_znodes{job="coordination", instance="good", key="billing"}', values: '79x30' }
+      - { series: 'application_znodes_limit{job="coordination", instance="bad", key="billing"}', values: '100x30' }
+      - { series: 'application_znodes_limit{job="coordination", instance="good", key="billing"}', values: '100x30' }
+      - { series: 'application_data_bytes{job="coordination", instance="bad", key="billing"}', values: '80x30' }
+      - { series: 'application_data_bytes{job="coordination", instance="good", key="billing"}', values: '79x30' }
+      - { series: 'application_data_limit_bytes{job="coordination", instance="bad", key="billing"}', values: '100x30' }
+      - { series: 'application_data_limit_bytes{job="coordination", instance="good", key="billing"}', values: '100x30' }
+    promql_expr_test:
+      - expr: count by (instance, key) (max_over_time(ALERTS{alertname="CoordinationApplicationQuotaNearlyFull", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad", key="billing"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'application_memory_bytes{job="coordination", instance="bad", key="billing"}', values: '70x30' }
+      - { series: 'application_memory_bytes{job="coordination", instance="good", key="billing"}', values: '70x30' }
+      - { series: 'memory_tree_bytes{job="coordination", instance="bad"}', values: '90x30' }
+      - { series: 'memory_tree_bytes{job="coordination", instance="good"}', values: '75x30' }
+      - { series: 'memory_tree_limit_bytes{job="coordination", instance="bad"}', values: '100x30' }
+      - { series: 'memory_tree_limit_bytes{job="coordination", instance="good"}', values: '100x30' }
+    promql_expr_test:
+      - expr: count by (instance, key) (max_over_time(ALERTS{alertname="CoordinationApplicationFillsTree", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad", key="billing"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'quotas_nearly_full{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'quotas_nearly_full{job="coordination", instance="good"}', values: '0x30' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationQuotaNearlyFull", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -138,3 +138,35 @@ groups:
         annotations:
           summary: "The {{ $labels.key }} certificate of {{ $labels.instance }}, or one of its issuers, expires within 14 days, or has expired."
           runbook: docs/server/alerts.md#coordinationcertificateexpiring
+      - alert: CoordinationSlowDisk
+        expr: disk_slow{job=~"coordination|zookeeper"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is much slower than the quorum."
+          runbook: docs/server/alerts.md#coordinationslowdisk
+      - alert: CoordinationApplicationQuotaNearlyFull
+        expr: >-
+          application_znodes{job=~"coordination|zookeeper"} / application_znodes_limit{job=~"coordination|zookeeper"} >= 0.8
+          or application_data_bytes{job=~"coordination|zookeeper"} / application_data_limit_bytes{job=~"coordination|zookeeper"} >= 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The application {{ $labels.key }} uses 80% of its quota or more."
+          runbook: docs/server/alerts.md#coordinationapplicationquotanearlyfull
+      - alert: CoordinationApplicationFillsTree
+        expr: >-
+          application_memory_bytes{job=~"coordination|zookeeper"} / ignoring (key) group_left memory_tree_limit_bytes{job=~"coordination|zookeeper"} > 0.25
+          and ignoring (key) memory_tree_bytes{job=~"coordination|zookeeper"} / memory_tree_limit_bytes{job=~"coordination|zookeeper"} > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The tree is nearly full, and the application {{ $labels.key }} uses {{ $value | humanizePercentage }} of its limit."
+          runbook: docs/server/alerts.md#coordinationapplicationfillstree
+      - alert: CoordinationQuotaNearlyFull
+        expr: quotas_nearly_full{job=~"coordination|zookeeper"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A subtree uses 80% of its quota or more. Run 'coordination quota list'."
+          runbook: docs/server/alerts.md#coordinationquotanearlyfull

@@ -27,7 +27,7 @@ public sealed class OverviewTests
 
         Assert.Equal(
             ["locks /locks/stuck", "services orders", "jobs report", "configuration /config"],
-            Areas(overview).SelectMany(static area => area["problems"]!.AsArray().Select(problem => $"{area["name"]} {problem!["subject"]}")));
+            Areas(overview).SelectMany(static area => Problems(area).Select(problem => $"{area["name"]} {problem["subject"]}")));
         Assert.Contains("No running instance has this job.", overview.ToJsonString(), StringComparison.Ordinal);
         Assert.Contains("1 instance rejected the current values.", overview.ToJsonString(), StringComparison.Ordinal);
     }
@@ -43,13 +43,17 @@ public sealed class OverviewTests
 
         Assert.Equal(["jobs"], Areas(overview).Where(static area => !(bool)area["isChecked"]!).Select(static area => (string?)area["name"]));
         Assert.Contains("skipped", (string?)Areas(overview).Single(static area => (string?)area["name"] == "locks")["note"], StringComparison.Ordinal);
-        Assert.All(Areas(overview), static area => Assert.Empty(area["problems"]!.AsArray()));
+        Assert.All(Areas(overview), static area => Assert.Empty(Problems(area)));
 
         await site.Server.StopAsync();
 
         await site.ViewAsync("overview", static data =>
             Areas(data).First()["problems"]!.AsArray().Count > 0 && Areas(data).Skip(1).All(static area => !(bool)area["isChecked"]!));
     }
+
+    /// <summary>Leaves out the problems that depend on the disk and the load of the machine.</summary>
+    private static IEnumerable<JsonNode> Problems(JsonNode area) =>
+        area["problems"]!.AsArray().OfType<JsonNode>().Where(static problem => (string?)problem["check"] is not ("disk" or "fsync" or "latency"));
 
     private static IEnumerable<JsonNode> Areas(JsonNode overview) => overview["areas"]!.AsArray().OfType<JsonNode>();
 }

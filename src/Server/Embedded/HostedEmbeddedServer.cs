@@ -5,6 +5,7 @@ using Coordination.Server.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Server.Embedded;
@@ -20,7 +21,8 @@ internal sealed class HostedEmbeddedServer(IOptions<EmbeddedServerOptions> optio
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConditionalWeakTable<IAsyncDisposable, object> _clients = [];
     private readonly Lazy<bool> _authenticates = new(() => options.Value.Authenticates());
-    private readonly ILoggerFactory _loggers = (services.GetService<IStartupServices>() ?? services).GetRequiredService<ILoggerFactory>();
+    private readonly ILoggerFactory _loggers =
+        (services.GetService<IStartupServices>() ?? services).GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
     private EmbeddedServer? _server;
     private int _isStarted;
     private volatile bool _isIsolated;
@@ -115,7 +117,7 @@ internal sealed class HostedEmbeddedServer(IOptions<EmbeddedServerOptions> optio
         await _server.Faulted;
 
         // Resolving the lifetime creates the application's loggers, which must wait for the stored configuration.
-        services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        services.GetService<IHostApplicationLifetime>()?.StopApplication();
     }
 
     // Runs after the application's hosted services have stopped, so they no longer need the clients to release distributed locks.

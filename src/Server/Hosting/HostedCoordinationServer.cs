@@ -5,6 +5,7 @@ using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Server.Hosting;
@@ -14,9 +15,11 @@ namespace Coordination.Server.Hosting;
 /// class stops the application.
 /// </summary>
 internal sealed class HostedCoordinationServer(
-    IOptions<CoordinationServerOptions> options, ILoggerFactory loggers, IHostApplicationLifetime lifetime, IMeterFactory? meters = null)
+    IOptions<CoordinationServerOptions> options, ILoggerFactory? loggers = null, IHostApplicationLifetime? lifetime = null,
+    IMeterFactory? meters = null)
     : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
+    private readonly ILoggerFactory _loggers = loggers ?? NullLoggerFactory.Instance;
     private ServerHost? _server;
     private Watchdog? _watchdog;
 
@@ -29,8 +32,8 @@ internal sealed class HostedCoordinationServer(
             return;
 
         WatchedDisk disk = new(PhysicalDisk.Instance);
-        _watchdog = new Watchdog(loggers.CreateLogger("Coordination.Server"), disk.DescribeWait, end: null);
-        ServerEnvironment environment = new() { Loggers = loggers, Meters = meters, Disk = disk, Watchdog = _watchdog };
+        _watchdog = new Watchdog(_loggers.CreateLogger("Coordination.Server"), disk.DescribeWait, end: null);
+        ServerEnvironment environment = new() { Loggers = _loggers, Meters = meters, Disk = disk, Watchdog = _watchdog };
         _server = await ServerHost.StartAsync(options.Value, environment, cancellationToken);
         _watchdog.Start();
         _ = StopHostWhenFaultedAsync(_server);
@@ -62,6 +65,6 @@ internal sealed class HostedCoordinationServer(
         // A service manager may not restart an application that reports success.
         if (Environment.ExitCode == 0)
             Environment.ExitCode = 1;
-        lifetime.StopApplication();
+        lifetime?.StopApplication();
     }
 }

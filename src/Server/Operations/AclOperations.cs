@@ -28,7 +28,7 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
             return new ErrorTransaction(ErrorCode.BadVersion);
         if (pending.Budget.TakeChange(set.Path) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
-        if (!pending.Growth.TrySetAcl(acl))
+        if (!pending.Growth.TrySetAcl(acl, isExempt: AdministrativeWrites.IsSuperuser(caller)))
             return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         int next = unchecked(current + 1);

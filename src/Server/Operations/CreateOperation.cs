@@ -59,8 +59,7 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         if (ZnodePath.Violation(path) is not null)
             return new ErrorTransaction(ErrorCode.BadArguments);
 
-        bool isRevocation = RevocationList.Covers(path);
-        if (isRevocation && !RevocationList.IsValid(path, type, mode))
+        if (RevocationList.Covers(path) && !RevocationList.IsValid(path, type, mode))
             return new ErrorTransaction(ErrorCode.BadArguments);
         if (pending.Find(path).Exists)
             return new ErrorTransaction(ErrorCode.NodeExists);
@@ -70,13 +69,16 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             return new ErrorTransaction(ErrorCode.BadArguments);
 
         // A client must not be able to prevent its own revocation by setting a quota or by filling the tree.
-        if (!isRevocation && !pending.Quotas.AllowsCreate(path, request.Data?.Length ?? 0, pending.Time))
+        bool isExempt = AdministrativeWrites.IsExempt(path, caller);
+        int length = request.Data?.Length ?? 0;
+        if (!isExempt && !pending.Quotas.AllowsCreate(path, length, pending.Time))
             return new ErrorTransaction(ErrorCode.QuotaExceeded);
         if (pending.Budget.TakeChange(path, request.Data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
 
-        bool isTemporary = (type == OpCode.CreateContainer && request.Data is not { Length: > 0 }) || IsEphemeral(type, mode);
-        if (!isRevocation && !pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl, isTemporary ? caller.SessionId : null))
+        bool isTemporary = (type == OpCode.CreateContainer && length == 0) || IsEphemeral(type, mode);
+        bool mayUseReserve = isTemporary || AdministrativeWrites.IsQuota(path, length);
+        if (!pending.Growth.TryCreate(path, length, acl, mayUseReserve ? caller.SessionId : null, isExempt))
             return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         return Plan(type, path, acl, unchecked(cversion + 1), request, pending, caller);

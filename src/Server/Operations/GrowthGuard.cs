@@ -16,6 +16,7 @@ internal sealed class GrowthGuard(DataTree tree, TreeLimit limit)
     private readonly Queue<(Zxid Zxid, long Bytes)> _proposed = new();
     private long _proposedBytes;
     private long _reserveStart = limit.OwnBytes;
+    private long _exemptBytes;
     private Zxid _zxid;
     private bool _inMulti;
 
@@ -38,23 +39,24 @@ internal sealed class GrowthGuard(DataTree tree, TreeLimit limit)
             RequestBytes = 0;
         }
 
-        _zxid = zxid;
+        (_zxid, _exemptBytes) = (zxid, 0);
         Reserve.Begin();
     }
 
     /// <summary>Adds a new znode to the request's growth. Returns false if it does not fit.</summary>
-    /// <param name="session">The caller's session if the znode is ephemeral or a container; otherwise null.</param>
-    public bool TryCreate(string path, int dataLength, Acl[] acl, long? session)
+    /// <param name="session">The caller's session if the znode may use the reserve; otherwise null.</param>
+    /// <param name="isExempt">Whether the limit does not apply. See <see cref="AdministrativeWrites"/>.</param>
+    public bool TryCreate(string path, int dataLength, Acl[] acl, long? session, bool isExempt)
     {
         long bytes = DataTree.MemoryOf(path, dataLength) + tree.Acls.GrowthBy(acl);
-        return TryChange(bytes, session is { } id && Reserve.TryRequest(id, path, bytes));
+        return TryChange(bytes, !isExempt && session is { } id && Reserve.TryRequest(id, path, bytes), isExempt);
     }
 
     /// <summary>Adds a data change to the request's growth. Returns false if it does not fit.</summary>
-    public bool TrySetData(int oldLength, int newLength) => TryChange(newLength - oldLength);
+    public bool TrySetData(int growth, bool mayUseReserve, bool isExempt) => TryChange(growth, mayUseReserve, isExempt);
 
     /// <summary>Adds a new ACL to the request's growth, if it fits. The old ACL is not subtracted, as other znodes may share it.</summary>
-    public bool TrySetAcl(Acl[] acl) => TryChange(tree.Acls.GrowthBy(acl));
+    public bool TrySetAcl(Acl[] acl, bool isExempt) => TryChange(tree.Acls.GrowthBy(acl), mayUseReserve: false, isExempt);
 
     /// <summary>Subtracts a deleted znode from the request's growth.</summary>
     public void Delete(string path, int dataLength)
@@ -70,7 +72,7 @@ internal sealed class GrowthGuard(DataTree tree, TreeLimit limit)
     public bool TryKeepMulti()
     {
         _inMulti = false;
-        return Accepts(RequestBytes);
+        return Accepts(RequestBytes - _exemptBytes);
     }
 
     public void RollBackMulti()
@@ -88,11 +90,13 @@ internal sealed class GrowthGuard(DataTree tree, TreeLimit limit)
             RequestBytes = 0;
     }
 
-    private bool TryChange(long bytes, bool mayUseReserve = false)
+    private bool TryChange(long bytes, bool mayUseReserve, bool isExempt)
     {
-        if (bytes > 0 && !mayUseReserve)
+        if (isExempt)
+            _exemptBytes += bytes;
+        else if (bytes > 0 && !mayUseReserve)
             Reserve.Disqualify();
-        if (!_inMulti && !Accepts(bytes))
+        if (!isExempt && !_inMulti && !Accepts(bytes))
             return false;
 
         RequestBytes += bytes;

@@ -1,7 +1,7 @@
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Lets small ephemeral znodes and containers exceed the tree's memory limit, so that locks, elections and service registrations work in a
+/// Lets small ephemeral znodes, containers and quotas exceed the tree's memory limit, so that locks, elections and registrations work in a
 /// full tree. Each session may use only 1/16 of this reserve, or the application that filled the tree would fill the reserve too.
 /// </summary>
 /// <remarks>
@@ -43,7 +43,7 @@ internal sealed class GrowthReserve(TreeLimit limit)
     public void RollBack()
     {
         _changes.Clear();
-        (_requested, _isDisqualified, _isGranted) = (0, false, false);
+        (_session, _requested, _isDisqualified, _isGranted) = (0, 0, false, false);
     }
 
     /// <summary>Notes that the request creates an ephemeral znode or a container. Returns false if it is too large for the reserve.</summary>

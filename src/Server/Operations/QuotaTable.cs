@@ -44,6 +44,7 @@ internal sealed class QuotaTable
     public QuotaTable(DataTree tree)
     {
         _tree = tree;
+        Applications = new(tree);
         _byText = _quotas.GetAlternateLookup<ReadOnlySpan<char>>();
         if (tree.Find(Root) is { } root)
         {
@@ -68,6 +69,9 @@ internal sealed class QuotaTable
         get => _walked;
         set => _walked = value;
     }
+
+    /// <summary>The sizes of the applications, whether they have a quota or not.</summary>
+    public ApplicationTable Applications { get; }
 
     public bool IsEmpty => _quotas.Count == 0;
 
@@ -119,6 +123,7 @@ internal sealed class QuotaTable
 
     public void Created(string path, int length)
     {
+        Applications.Changed(path, 1, length);
         if (path.StartsWith(Below, StringComparison.Ordinal))
         {
             if (LimitedBy(path, LimitsName) is { } limited)
@@ -133,6 +138,7 @@ internal sealed class QuotaTable
 
     public void Deleted(string path, int length)
     {
+        Applications.Changed(path, -1, -length);
         if (_quotas.Count == 0)
             return;
 
@@ -145,6 +151,8 @@ internal sealed class QuotaTable
     /// <param name="difference">The change in data length, in bytes.</param>
     public void DataSet(string path, int difference)
     {
+        Applications.Changed(path, 0, difference);
+
         // If a multi creates a zookeeper_stats znode and then sets its data, that data must win. Cancel the recount that was deferred to
         // the end of the multi, which would overwrite the data.
         if (_uncounted.Count > 0 && path.StartsWith(Below, StringComparison.Ordinal) && LimitedBy(path, UsageName) is { } counted)

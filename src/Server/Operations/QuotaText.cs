@@ -11,7 +11,7 @@ namespace Coordination.Server.Operations;
 internal struct QuotaText
 {
     /// <summary>Longer quota text is ignored, because it is parsed on every write under the quota. Real text is far shorter.</summary>
-    private const int MaxLength = 1024;
+    public const int MaxLength = 1024;
 
     private SortedDictionary<string, long>? _others;
 
@@ -48,6 +48,11 @@ internal struct QuotaText
 
         return read;
     }
+
+    /// <summary>Returns the value of a key that the server does not interpret, or null.</summary>
+    public readonly long? Get(string key) => _others is not null && _others.TryGetValue(key, out long value) ? value : null;
+
+    public void Set(string key, long value) => (_others ??= new(StringComparer.Ordinal))[key] = value;
 
     public readonly byte[] ToBytes()
     {
@@ -105,6 +110,6 @@ internal struct QuotaText
         else if (key.SequenceEqual("byteHardLimit"u8))
             ByteHardLimit = value;
         else
-            (_others ??= new(StringComparer.Ordinal))[Encoding.UTF8.GetString(key)] = value;
+            Set(Encoding.UTF8.GetString(key), value);
     }
 }

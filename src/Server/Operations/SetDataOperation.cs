@@ -28,7 +28,9 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
         if (path == IdentityZnode.Path && !IdentityZnode.MaySet(znode, data, pending))
             return new ErrorTransaction(ErrorCode.BadArguments);
 
-        if (!pending.Quotas.AllowsSet(path, znode, data?.Length ?? 0, pending.Time))
+        int length = data?.Length ?? 0;
+        bool isExempt = AdministrativeWrites.IsExempt(path, caller);
+        if (!isExempt && !pending.Quotas.AllowsSet(path, znode, length, pending.Time))
             return new ErrorTransaction(ErrorCode.QuotaExceeded);
 
         int current = znode.Stat.Version;
@@ -36,7 +38,7 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
             return new ErrorTransaction(ErrorCode.BadVersion);
         if (pending.Budget.TakeChange(path, data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
-        if (!pending.Growth.TrySetData(znode.DataLength, data?.Length ?? 0))
+        if (!pending.Growth.TrySetData(length - znode.DataLength, AdministrativeWrites.IsQuota(path, length), isExempt))
             return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         int next = unchecked(current + 1);
@@ -51,7 +53,7 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
         if (set.Path == IdentityZnode.Path && IdentityZnode.Read(state.Tree, header.Zxid) is var former && former.Id != Guid.Empty)
             state.FormerIdentity = former;
 
-        int before = state.Quotas.IsEmpty ? 0 : state.Tree.Find(set.Path)?.Data.Length ?? 0;
+        int before = state.Quotas is { IsEmpty: true, Applications.IsEmpty: true } ? 0 : state.Tree.Find(set.Path)?.Data.Length ?? 0;
         if (state.Tree.SetData(set.Path, set.Data, set.Version, header.Zxid, header.Time) is not { } znode)
             return new OperationResult(ErrorCode.NoNode);
 

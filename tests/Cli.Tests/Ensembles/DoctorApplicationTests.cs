@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Cli.Certificates;
 using Coordination.Cli.Ensembles;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Tests.Ensembles;

@@ -20,6 +20,16 @@ public sealed class EmbeddedHostTests : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
+    [Fact]
+    public async Task The_embedded_server_works_in_a_service_collection_without_logging_or_a_host()
+    {
+        ServiceCollection services = new();
+        services.AddEmbeddedCoordinationServer().AddCoordination();
+        await using ServiceProvider provider = services.BuildServiceProvider();
+
+        Assert.NotNull(await provider.GetRequiredService<ICoordinationClient>().ExistsAsync("/zookeeper"));
+    }
+
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]

@@ -16,7 +16,8 @@ internal sealed class QuotaSetCommand : QuotaCommand
         : base("set", "Set the limits of a subtree.", needsPath: true, "coordination quota set /app --count 10000 --bytes 64MiB") =>
         AddAll(_count, _bytes, _soft);
 
-    public override string Remarks => "A limit that you leave out keeps its value. Servers reject writes only with enforceQuota=true.";
+    public override string Remarks =>
+        "A limit that you leave out keeps its value, unless it is a default from 'app add'. Servers reject writes only with enforceQuota=true.";
 
     public static Option<long?> SizeOption(string name, string description) => new(name)
     {
@@ -50,7 +51,7 @@ internal sealed class QuotaSetCommand : QuotaCommand
         await RequireSubtreeAsync(client, path, cancellationToken);
 
         var store = new QuotaStore(client);
-        await store.SetAsync(path, count, bytes, isSoft, cancellationToken);
+        DefaultQuota.ReportReplaced(call, await store.SetAsync(path, count, bytes, isSoft, cancellationToken));
         Show(call, (await store.ReadAsync(cancellationToken)).FindAll(quota => quota.Path == path));
         await CheckAsync(call, client, path, cancellationToken);
     }

@@ -21,6 +21,9 @@ internal sealed record StoredQuota(ZnodePath Path, QuotaText Limits, int Version
 
     public bool IsHard => Znodes.IsHard || Bytes.IsHard;
 
+    /// <summary>Whether <c>app add</c> chose the limits, rather than the administrator.</summary>
+    public bool IsDefault => DefaultQuota.Matches(Limits);
+
     /// <summary>Whether this quota is set on the path itself, on an ancestor or on a descendant.</summary>
     public bool Overlaps(ZnodePath path) => path.IsAtOrBelow(Path) || Path.IsAtOrBelow(path);
 }
@@ -56,34 +59,39 @@ internal sealed class QuotaStore(ICoordinationClient client)
         ];
     }
 
-    /// <summary>Returns the quota of the path, or null if it has none. Throws if it cannot have one.</summary>
-    public async Task<StoredQuota?> FindForChangeAsync(ZnodePath path, CancellationToken cancellationToken)
+    /// <summary>Returns the path's own quota, and the default quotas that must yield to it. Throws if the path cannot have a quota.</summary>
+    public async Task<List<StoredQuota>> FindForChangeAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         RequireUnreserved(path);
-        List<StoredQuota> quotas = await ReadAsync(cancellationToken);
-        StoredQuota? existing = quotas.Find(quota => quota.Path == path);
-        if (existing is null && quotas.Find(quota => quota.Overlaps(path)) is { } other)
+        List<StoredQuota> overlapping = (await ReadAsync(cancellationToken)).FindAll(quota => quota.Overlaps(path));
+        if (!overlapping.Exists(quota => quota.Path == path) && overlapping.Find(static quota => !quota.IsDefault) is { } other)
             throw new CliException(ExitCodes.Conflict, $"{other.Path} already has a quota, and quotas cannot be nested. Remove that one first.");
-        return existing;
+        return overlapping.FindAll(quota => quota.Path == path || quota.IsDefault);
     }
 
-    /// <summary>Sets the limits that are not null.</summary>
-    public async Task SetAsync(ZnodePath path, long? count, long? bytes, bool isSoft, CancellationToken cancellationToken)
+    /// <summary>Sets the limits that are not null, and returns the default quotas that this has replaced.</summary>
+    public async Task<List<StoredQuota>> SetAsync(ZnodePath path, long? count, long? bytes, bool isSoft, CancellationToken cancellationToken)
     {
-        StoredQuota? existing = await FindForChangeAsync(path, cancellationToken);
-        QuotaText limits = existing?.Limits ?? new();
+        List<StoredQuota> affected = await FindForChangeAsync(path, cancellationToken);
+        StoredQuota? existing = affected.Find(quota => quota.Path == path);
+        QuotaText limits = existing is { IsDefault: false } ? existing.Limits : new();
         if (count is not null)
             (limits.Count, limits.CountHardLimit) = (isSoft ? count.Value : -1, isSoft ? null : count);
         if (bytes is not null)
             (limits.Bytes, limits.ByteHardLimit) = (isSoft ? bytes.Value : -1, isSoft ? null : bytes);
-        await WriteAsync(path, limits, existing, cancellationToken);
+        await WriteAsync(path, limits, existing, affected.FindAll(quota => quota.Path != path), cancellationToken);
+        return affected.FindAll(static quota => quota.IsDefault);
     }
 
     /// <summary>Creates or changes a quota in one transaction. New znodes get the ACL of their nearest existing ancestor.</summary>
-    public async Task WriteAsync(ZnodePath path, QuotaText limits, StoredQuota? existing, CancellationToken cancellationToken)
+    /// <param name="replaced">The quotas of other paths to delete in the same transaction.</param>
+    public async Task WriteAsync(
+        ZnodePath path, QuotaText limits, StoredQuota? existing, IEnumerable<StoredQuota> replaced, CancellationToken cancellationToken)
     {
         ZnodePath folder = FolderOf(path);
         IZnodeTransaction change = client.BeginTransaction();
+        foreach (StoredQuota quota in replaced)
+            Delete(change, quota);
         if (existing is not null)
             change.Set(folder / LimitsName, limits.ToBytes(), existing.Version);
         if (existing?.Usage is null)
@@ -112,8 +120,9 @@ internal sealed class QuotaStore(ICoordinationClient client)
     public async Task DeleteAsync(StoredQuota quota, CancellationToken cancellationToken)
     {
         ZnodePath folder = FolderOf(quota.Path);
-        IZnodeTransaction change = client.BeginTransaction().Delete(folder / LimitsName, quota.Version);
-        await CommitAsync(quota.Usage is null ? change : change.Delete(folder / UsageName), cancellationToken);
+        IZnodeTransaction change = client.BeginTransaction();
+        Delete(change, quota);
+        await CommitAsync(change, cancellationToken);
         try
         {
             for (; folder != Root; folder = folder.Parent)
@@ -123,6 +132,13 @@ internal sealed class QuotaStore(ICoordinationClient client)
         {
             // The parent contains another quota, or this client may not delete it. An empty parent is harmless.
         }
+    }
+
+    private static void Delete(IZnodeTransaction change, StoredQuota quota)
+    {
+        change.Delete(FolderOf(quota.Path) / LimitsName, quota.Version);
+        if (quota.Usage is not null)
+            change.Delete(FolderOf(quota.Path) / UsageName);
     }
 
     private static ZnodePath FolderOf(ZnodePath path) => new(Root.Value + path.Value);

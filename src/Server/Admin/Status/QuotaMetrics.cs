@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Apache's quota metrics: the sums over all quotas under each top-level znode.</summary>
+/// <summary>The size and the quota of each application, and Apache's sums over all quotas under each top-level znode.</summary>
 internal static class QuotaMetrics
 {
     /// <summary>The most top-level znodes to report, because clients can create quotas.</summary>
@@ -13,14 +13,39 @@ internal static class QuotaMetrics
 
     public static void Add(MetricList metrics, QuotaTable quotas, DataTree tree)
     {
+        AddNamespaces(metrics, quotas, tree);
+        HashSet<Quota> named = [];
+        foreach (ApplicationUsage application in quotas.Applications.Read())
+        {
+            metrics.Gauge("application_znodes", application.Znodes, application.Name);
+            metrics.Gauge("application_data_bytes", application.DataBytes, application.Name);
+            metrics.Gauge("application_memory_bytes", application.MemoryBytes, application.Name);
+            if (quotas.Find(application.Root) is not { } quota || quota.Path != application.Root)
+                continue;
+
+            named.Add(quota);
+            QuotaText limits = Read(tree, quota.LimitsPath);
+            if (CountLimit(limits) > None)
+                metrics.Gauge("application_znodes_limit", CountLimit(limits), application.Name);
+            if (BytesLimit(limits) > None)
+                metrics.Gauge("application_data_limit_bytes", BytesLimit(limits), application.Name);
+            metrics.Counter("application_rejected_writes", quota.Rejected, application.Name);
+        }
+
+        // The other quotas are only counted, because metrics need no permission and must not reveal their paths.
+        metrics.Gauge("quotas_nearly_full", quotas.All.Count(quota => !named.Contains(quota) && IsNearlyFull(quota, tree)));
+    }
+
+    private static void AddNamespaces(MetricList metrics, QuotaTable quotas, DataTree tree)
+    {
         foreach (IGrouping<string, Quota> group in quotas.All.GroupBy(NamespaceOf, StringComparer.Ordinal).Take(Capacity))
         {
             (long countLimit, long bytesLimit, long count, long bytes, long rejected) = (None, None, None, None, 0);
             foreach (Quota quota in group)
             {
                 (QuotaText limits, QuotaText usage) = (Read(tree, quota.LimitsPath), Read(tree, quota.UsagePath));
-                countLimit = Sum(countLimit, limits.CountHardLimit > None ? limits.CountHardLimit.Value : limits.Count);
-                bytesLimit = Sum(bytesLimit, limits.ByteHardLimit > None ? limits.ByteHardLimit.Value : limits.Bytes);
+                countLimit = Sum(countLimit, CountLimit(limits));
+                bytesLimit = Sum(bytesLimit, BytesLimit(limits));
                 count = Sum(count, usage.Count);
                 bytes = Sum(bytes, usage.Bytes);
                 rejected += quota.Rejected;
@@ -33,6 +58,18 @@ internal static class QuotaMetrics
             metrics.Counter("quota_exceeded_error_per_namespace", rejected, group.Key);
         }
     }
+
+    private static bool IsNearlyFull(Quota quota, DataTree tree)
+    {
+        static bool IsNear(long used, long limit) => used > 0 && limit > None && used >= 0.8 * limit;
+
+        (QuotaText limits, QuotaText usage) = (Read(tree, quota.LimitsPath), Read(tree, quota.UsagePath));
+        return IsNear(usage.Count, CountLimit(limits)) || IsNear(usage.Bytes, BytesLimit(limits));
+    }
+
+    private static long CountLimit(QuotaText limits) => limits.CountHardLimit > None ? limits.CountHardLimit.Value : limits.Count;
+
+    private static long BytesLimit(QuotaText limits) => limits.ByteHardLimit > None ? limits.ByteHardLimit.Value : limits.Bytes;
 
     private static string NamespaceOf(Quota quota) => quota.Path.IndexOf('/', 1) is > 0 and var end ? quota.Path[1..end] : quota.Path[1..];
 

@@ -44,7 +44,7 @@ internal sealed record ServerStatus
 
 internal abstract record Metric(string Name)
 {
-    /// <summary>The member id, port or top-level znode that the metric describes, or null if it describes the whole server.</summary>
+    /// <summary>The member id, port, application or top-level znode that the metric describes, or null if it describes the whole server.</summary>
     public string? Key { get; init; }
 }
 

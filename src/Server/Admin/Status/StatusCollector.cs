@@ -9,7 +9,8 @@ using Coordination.Server.Runtime.Clients;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Creates the <see cref="ServerStatus"/>. It runs on the event loop, so it only reads counters and quotas, and never walks the tree.
+/// Creates the <see cref="ServerStatus"/>. It runs on the event loop, so it only reads counters and quotas, and walks no
+/// part of the tree except, once, the root of a newly registered application.
 /// </summary>
 internal static class StatusCollector
 {

@@ -39,7 +39,7 @@ public sealed class MemoryTests : IAsyncDisposable
         MultiOperation create = new(OpCode.Create, $"/p/{new string('n', 54)}", [], Acl.Open, CreateMode.PersistentSequential);
         for (int i = 0; i < 1150; i++)
             await client.CallAsync(OpCode.Multi, new MultiRequest([.. Enumerable.Repeat(create, 1000)]));
-        await _tool.WaitForFindingAsync("memory warning", "");
+        await _tool.WaitForFindingAsync("memory error", "");
 
         CommandResult result = await _tool.RunAsync("rm", "-r", "/p", "--yes");
 

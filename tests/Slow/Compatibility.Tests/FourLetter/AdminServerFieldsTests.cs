@@ -51,7 +51,7 @@ public sealed partial class AdminServerFieldsTests
         string[] ownKeys =
         [
             "ready", "unread_bytes", "disk_rejected_writes", "fsync_threshold_exceed_count", "memory_", "admin_users",
-            "inherit_acls", "revoked_certificates",
+            "inherit_acls", "quotas_nearly_full", "revoked_certificates",
         ];
         Assert.Equal([], Shape(coordinationMonitor).Except(Shape(apacheMonitor))
             .Where(line => !ownKeys.Any(key => line.Contains($"\"{key}", StringComparison.Ordinal))));

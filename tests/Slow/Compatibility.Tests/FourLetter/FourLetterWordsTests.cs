@@ -99,7 +99,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
             [
                 "zk_ready", "zk_inherit_acls", "zk_revoked_certificates",
                 "zk_memory_tree_bytes", "zk_memory_tree_limit_bytes", "zk_memory_rejected_writes",
-                "zk_memory_watch_bytes", "zk_memory_rejected_watches", "zk_unread_bytes",
+                "zk_memory_watch_bytes", "zk_memory_rejected_watches", "zk_quotas_nearly_full", "zk_unread_bytes",
                 "zk_disk_rejected_writes", "zk_fsync_threshold_exceed_count", "zk_disk_free_bytes", "zk_disk_total_bytes",
             ],
             coordination.Keys.Except(apache.Keys));

@@ -72,6 +72,11 @@ public sealed partial class PrometheusServerTests : IDisposable
                 options.Tls.TrustedRoots.Add(authority.Root);
             },
         }, Cancellation);
+        using RawClient client = await RawClient.ConnectAsync((await ensemble.WaitForLeaderAsync(Cancellation)).Host!.Endpoint, 60_000);
+        foreach (string parent in (string[])["/apps", "/apps/:registry", "/zookeeper/quota/shop"])
+            await client.CreateAsync(parent, []);
+        await client.CreateAsync("/apps/:registry/shop", """{"root":"/shop"}"""u8.ToArray());
+        await client.CreateAsync("/zookeeper/quota/shop/zookeeper_limits", "count=5,bytes=5"u8.ToArray());
         string rules = await File.ReadAllTextAsync(Rules, Cancellation);
         string tests = await File.ReadAllTextAsync(RuleTests, Cancellation);
         string runbook = await File.ReadAllTextAsync(Path.Combine(Root, "docs", "server", "alerts.md"), Cancellation);

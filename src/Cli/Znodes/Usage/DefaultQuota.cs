@@ -1,0 +1,59 @@
+using Coordination.Cli.Ensembles;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+
+namespace Coordination.Cli.Znodes;
+
+/// <summary>The quota of a new application root, which keeps one application's leak from filling the tree for all.</summary>
+internal static class DefaultQuota
+{
+    /// <summary>The znodes and their data each get this part of the tree's limit, so a third stays free even if both are used up.</summary>
+    private const int Parts = 3;
+
+    /// <summary>The memory of a znode with a name of 50 bytes, without its data.</summary>
+    private const int ZnodeBytes = 200;
+
+    // The markers repeat the limits. Other tools keep unknown keys when they change a limit, and the quota is then no longer a default.
+    private const string CountMarker = "defaultCount";
+    private const string BytesMarker = "defaultBytes";
+
+    public static bool Matches(QuotaText limits) => limits is { CountHardLimit: { } count, ByteHardLimit: { } bytes, Count: -1, Bytes: -1 }
+        && limits.Get(CountMarker) == count && limits.Get(BytesMarker) == bytes;
+
+    /// <summary>Returns the new quota, or null if another quota applies or the servers would not enforce it.</summary>
+    public static async Task<StoredQuota?> ApplyAsync(
+        Invocation call, ICoordinationClient client, EnsembleStatus status, ZnodePath root, CancellationToken cancellationToken)
+    {
+        if (UsageChecks.NotEnforcing(status) is { } servers)
+        {
+            call.Output.Note($"The application gets no default limit, because {servers} does not have enforceQuota=true.");
+            return null;
+        }
+
+        var store = new QuotaStore(client);
+        long? treeLimit = status.Servers.Min(static server => ServerChecks.Metric(server, "memory_tree_limit_bytes"));
+        if (treeLimit is null || root.Name is QuotaStore.LimitsName or QuotaStore.UsageName)
+            return null;
+        if ((await store.ReadAsync(cancellationToken)).Exists(quota => quota.Overlaps(root)))
+            return null;
+
+        long bytes = treeLimit.Value / Parts;
+        long count = Math.Min(bytes / ZnodeBytes, int.MaxValue);
+        QuotaText limits = new() { CountHardLimit = count, ByteHardLimit = bytes };
+        limits.Set(CountMarker, count);
+        limits.Set(BytesMarker, bytes);
+        await store.WriteAsync(root, limits, existing: null, replaced: [], cancellationToken);
+        return new(root, limits, Version: 0, Usage: null);
+    }
+
+    public static string Describe(StoredQuota quota) =>
+        $"Its default limit is {Formats.Count(quota.Znodes.Limit!.Value, "znode")} and {Formats.Bytes(quota.Bytes.Limit!.Value)} of data. "
+        + "To replace it, pass --max-znodes and --max-bytes.";
+
+    public static void ReportReplaced(Invocation call, IEnumerable<StoredQuota> replaced)
+    {
+        foreach (StoredQuota quota in replaced)
+            call.Output.Note($"The default limit of {quota.Path} no longer applies, because this quota replaces it.");
+    }
+}

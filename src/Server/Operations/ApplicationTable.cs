@@ -1,0 +1,143 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Protocol;
+using Coordination.Server.Tree;
+
+namespace Coordination.Server.Operations;
+
+/// <summary>The size of the subtree under an application's root.</summary>
+internal sealed class ApplicationUsage(string name, string root)
+{
+    public string Name => name;
+
+    public string Root => root;
+
+    public long Znodes { get; private set; }
+
+    public long DataBytes { get; private set; }
+
+    /// <summary>The subtree's part of <see cref="DataTree.MemoryBytes"/>, without the ACLs.</summary>
+    public long MemoryBytes { get; private set; }
+
+    /// <param name="emptyBytes">The memory of the added or deleted znode without its data.</param>
+    public void Add(int znodes, long dataBytes, long emptyBytes)
+    {
+        Znodes += znodes;
+        DataBytes += dataBytes;
+        MemoryBytes += dataBytes + (znodes * emptyBytes);
+    }
+}
+
+/// <summary>
+/// Tracks the size of each application that <c>coordination app add</c> has registered. Only metrics use it. A root is walked once, and
+/// committed writes then keep its size current.
+/// </summary>
+/// <remarks>Until the first application is added, any client can write the registry. Records that the tool would not write are skipped.</remarks>
+internal sealed class ApplicationTable
+{
+    /// <summary>The most records to read. It keeps the reply to <c>mntr</c> well below the 1 MiB that clients accept.</summary>
+    public const int Capacity = 500;
+
+    private const string Registry = "/apps/:registry";
+    private const int MaxNameLength = 60;
+    private const int MaxRootLength = 256;
+    private const int MaxRecordBytes = 32 << 10;
+
+    private readonly DataTree _tree;
+    private List<ApplicationUsage> _all = [];
+    private Dictionary<string, ApplicationUsage> _byRoot = new(StringComparer.Ordinal);
+    private int _longestRoot;
+    private bool _isOutdated;
+
+    public ApplicationTable(DataTree tree)
+    {
+        _tree = tree;
+        Load();
+    }
+
+    public bool IsEmpty => _all.Count == 0;
+
+    public static bool IsInRegistry(string path) => IsAtOrUnder(path, Registry);
+
+    /// <summary>Returns the applications. Changed records are read only now, so that no write pays for a walk.</summary>
+    public IReadOnlyList<ApplicationUsage> Read()
+    {
+        if (_isOutdated)
+            Load();
+        return _all;
+    }
+
+    /// <summary>Counts a committed write.</summary>
+    /// <param name="znodes">1 for a create, -1 for a delete, and 0 for a change of data.</param>
+    public void Changed(string path, int znodes, int dataBytes)
+    {
+        _isOutdated |= IsInRegistry(path);
+        Find(path)?.Add(znodes, dataBytes, DataTree.MemoryOf(path, 0));
+    }
+
+    private static bool IsAtOrUnder(string path, string root) =>
+        path.StartsWith(root, StringComparison.Ordinal) && (path.Length == root.Length || path[root.Length] == '/');
+
+    private static string? NameOf(Znode record)
+    {
+        string? name = record.Name.Length <= MaxNameLength ? Encoding.UTF8.GetString(record.Name) : null;
+        return name?.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') == true ? name : null;
+    }
+
+    private static string? RootOf(Znode record)
+    {
+        if (record.Data.Length > MaxRecordBytes)
+            return null;
+
+        try
+        {
+            string? root = JsonElement.Parse(record.Data.Span).TryGetProperty("root", out JsonElement value) ? value.GetString() : null;
+            return root is { Length: > 1 and <= MaxRootLength } && ZnodePath.Violation(root) is null ? root : null;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private ApplicationUsage? Find(ReadOnlySpan<char> path)
+    {
+        for (int end = 2; end <= Math.Min(path.Length, _longestRoot); end++)
+        {
+            bool endsName = end == path.Length || path[end] == '/';
+            if (endsName && _byRoot.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path[..end], out ApplicationUsage? usage))
+                return usage;
+        }
+
+        return null;
+    }
+
+    private void Load()
+    {
+        List<ApplicationUsage> all = [];
+        Znode? next = _tree.Find(Registry)?.FirstChild;
+        for (int read = 0; read < Capacity && next is { } record; read++, next = record.NextSibling)
+        {
+            if (NameOf(record) is not { } name || RootOf(record) is not { } root)
+                continue;
+
+            // Without overlapping roots, no znode is walked or counted twice.
+            if (!all.Exists(other => IsAtOrUnder(root, other.Root) || IsAtOrUnder(other.Root, root)))
+                all.Add(_byRoot.TryGetValue(root, out ApplicationUsage? known) && known.Name == name ? known : Measure(name, root));
+        }
+
+        _all = all;
+        _byRoot = all.ToDictionary(static usage => usage.Root, StringComparer.Ordinal);
+        _longestRoot = all.Select(static usage => usage.Root.Length).DefaultIfEmpty().Max();
+        _isOutdated = false;
+    }
+
+    private ApplicationUsage Measure(string name, string root)
+    {
+        ApplicationUsage usage = new(name, root);
+        long namelessBytes = DataTree.MemoryOf("", 0);
+        foreach (Znode znode in _tree.Find(root) is { } top ? QuotaUsage.Descend(top) : [])
+            usage.Add(1, znode.Data.Length, namelessBytes + znode.Name.Length);
+        return usage;
+    }
+}
