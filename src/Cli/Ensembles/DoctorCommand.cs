@@ -118,6 +118,6 @@ internal sealed class DoctorCommand : CliCommand
         findings.AddRange(await protection.RootsAsync(cancellationToken));
         findings.AddRange(await LedgerChecks.RunAsync(client, status, cancellationToken));
         findings.AddRange(await ApplicationChecks.RunAsync(client, tree.Map, cancellationToken));
-        await UsageChecks.AddQuotasAsync(findings, client, status, protection, cancellationToken);
+        await UsageChecks.AddQuotasAsync(findings, client, status, protection, registry, cancellationToken);
     }
 }

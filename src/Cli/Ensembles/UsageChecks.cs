@@ -2,6 +2,7 @@ using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Ensembles;
 
@@ -20,7 +21,8 @@ internal static class UsageChecks
             : null;
 
     public static async Task AddQuotasAsync(
-        List<Finding> findings, ICoordinationClient client, EnsembleStatus status, ProtectionChecks protection, CancellationToken cancellationToken)
+        List<Finding> findings, ICoordinationClient client, EnsembleStatus status, ProtectionChecks protection, ApplicationSurvey registry,
+        CancellationToken cancellationToken)
     {
         List<StoredQuota> quotas;
         try
@@ -41,14 +43,20 @@ internal static class UsageChecks
         findings.AddRange(await protection.QuotasAsync(quotas, cancellationToken));
 
         // Unlike the metrics, the znodes give the path of every quota, also on Apache's servers.
-        findings.RemoveAll(static finding => finding.Check == "quota");
+        findings.RemoveAll(static finding => finding is { Check: "quota", Subject: QuotaChecks.Others });
+        ZnodePath[] named =
+        [
+            .. from application in registry.Applications
+               where findings.Exists(finding => finding.Check == "quota" && finding.Subject == application.Name)
+               select application.Root,
+        ];
         if (Paths(static quota => quota.IsHard) is { } hard && NotEnforcing(status) is { } servers)
         {
             findings.Add(new(Severity.Warning, "quota", $"Hard quotas are not enforced on {servers}: {hard}.",
                 "Set enforceQuota=true on every member."));
         }
 
-        if (Paths(static quota => IsNear(quota.Znodes) || IsNear(quota.Bytes)) is { } full)
+        if (Paths(quota => !named.Contains(quota.Path) && (IsNear(quota.Znodes) || IsNear(quota.Bytes))) is { } full)
         {
             findings.Add(new(Severity.Warning, "quota", $"These subtrees use 80% of their quota or more: {full}.", QuotaChecks.Advice));
         }

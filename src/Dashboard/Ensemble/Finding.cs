@@ -34,11 +34,14 @@ internal sealed record Finding(Severity Severity, string Check, string Message, 
     /// <summary>Whether the only evidence is a count since the server's start, so that the cause may be long gone.</summary>
     public bool IsPast { get; init; }
 
+    /// <summary>Whether it is so early that an automatic renewal may still be due. <c>doctor</c> runs rarely, so it shows even these.</summary>
+    public bool IsEarly { get; init; }
+
     /// <summary>Whether the server in <see cref="Subject"/> cannot commit writes that add data.</summary>
     public bool StopsWrites { get; init; }
 
     /// <summary>Whether a display of the current state must show the finding.</summary>
-    public bool NeedsAttention => Severity != Severity.Note && !IsPast;
+    public bool NeedsAttention => Severity != Severity.Note && !IsPast && !IsEarly;
 
     public override string ToString() => $"{Message} {Advice}".TrimEnd();
 }

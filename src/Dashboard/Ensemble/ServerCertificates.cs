@@ -15,7 +15,10 @@ internal static class ServerCertificates
         select new Finding(
             certificate.Expiry < now.AddDays(7) ? Severity.Error : Severity.Warning, "certificate",
             $"{certificate.Name} {(certificate.Expiry < now ? "expired" : "expires")} on {Quantities.Date(certificate.Expiry!.Value)}.",
-            "Issue a new certificate and replace the file. Servers with client.certReload=true load it without a restart.");
+            "Issue a new certificate and replace the file. Servers with client.certReload=true load it without a restart.")
+        {
+            IsEarly = certificate.Expiry >= now.AddDays(14),
+        };
 
     /// <summary>The certificate that the client was shown, and the earliest expiry in the chain of each port, as the server reports it.</summary>
     private static IEnumerable<(string Name, DateTimeOffset? Expiry)> Of(EnsembleServer server, DateTimeOffset now)

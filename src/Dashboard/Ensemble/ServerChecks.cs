@@ -10,6 +10,8 @@ internal static class ServerChecks
     private const long MaxLag = 10_000;
     private const long GiB = 1L << 30;
     private const string SlowFsyncEvent = "400";
+    private const string GrowthRejectedEvent = "422";
+    private const int SmallWriteBytes = 4096;
 
     private static readonly TimeSpan MaxAverageLatency = TimeSpan.FromMilliseconds(100);
 
@@ -125,12 +127,13 @@ internal static class ServerChecks
     private static Finding Memory(EnsembleServer server, int percent)
     {
         // A tree rarely reaches its limit exactly, because the write that would cross it is rejected.
-        bool isFull = percent >= 99 || (percent >= 95 && Metric(server, "memory_rejected_writes") > 0);
+        long? free = Metric(server, "memory_tree_limit_bytes") - Metric(server, "memory_tree_bytes");
+        bool isFull = percent >= 95 && (free < SmallWriteBytes || ServerReport.HasLogged(server, GrowthRejectedEvent));
         string message = Invariant($"The znodes on {server.Address} use {percent}% of their memory limit.");
         if (ApplicationSize.Of(server).MaxBy(static size => size.MemoryBytes) is { } largest
             && largest.MemoryBytes > Metric(server, "memory_tree_limit_bytes") / 4)
         {
-            message += $" The application '{largest.Name}' uses {Quantities.Bytes(largest.MemoryBytes)} in {Quantities.Count(largest.Znodes, "znode")}.";
+            message += $" The application '{largest.Name}' uses {Quantities.Bytes(largest.MemoryBytes)}.";
         }
 
         return new(isFull ? Severity.Error : Severity.Warning, "memory", message,

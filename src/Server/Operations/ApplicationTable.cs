@@ -5,12 +5,14 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>The size of the subtree under an application's root.</summary>
+/// <summary>The size of one subtree of an application: its root, or the znode of one of its services.</summary>
 internal sealed class ApplicationUsage(string name, string root)
 {
     public string Name => name;
 
     public string Root => root;
+
+    public bool IsService => root.StartsWith(ApplicationTable.Services, StringComparison.Ordinal);
 
     public long Znodes { get; private set; }
 
@@ -38,6 +40,9 @@ internal sealed class ApplicationTable
     /// <summary>The most records to read. It keeps the reply to <c>mntr</c> well below the 1 MiB that clients accept.</summary>
     public const int Capacity = 500;
 
+    public const string Services = "/apps/:services/";
+
+    private const int MaxSubtrees = 4 * Capacity;
     private const string Registry = "/apps/:registry";
     private const int MaxNameLength = 60;
     private const int MaxRootLength = 256;
@@ -59,7 +64,7 @@ internal sealed class ApplicationTable
 
     public static bool IsInRegistry(string path) => IsAtOrUnder(path, Registry);
 
-    /// <summary>Returns the applications. Changed records are read only now, so that no write pays for a walk.</summary>
+    /// <summary>Returns the subtrees. Changed records are read only now, so that no write pays for a walk.</summary>
     public IReadOnlyList<ApplicationUsage> Read()
     {
         if (_isOutdated)
@@ -84,19 +89,34 @@ internal sealed class ApplicationTable
         return name?.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') == true ? name : null;
     }
 
-    private static string? RootOf(Znode record)
+    private static string[] SubtreesOf(Znode record)
     {
         if (record.Data.Length > MaxRecordBytes)
-            return null;
+            return [];
 
         try
         {
-            string? root = JsonElement.Parse(record.Data.Span).TryGetProperty("root", out JsonElement value) ? value.GetString() : null;
-            return root is { Length: > 1 and <= MaxRootLength } && ZnodePath.Violation(root) is null ? root : null;
+            var json = JsonElement.Parse(record.Data.Span);
+            List<string> paths = [json.GetProperty("root").GetString() ?? ""];
+            if (json.TryGetProperty("services", out JsonElement services))
+                paths.AddRange(services.EnumerateArray().Select(static service => Services + service.GetString()));
+            return [.. paths.Where(static path => path.Length is > 1 and <= MaxRootLength && ZnodePath.Violation(path) is null)];
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException)
         {
-            return null;
+            return [];
+        }
+    }
+
+    private IEnumerable<(string Name, string Root)> Registered()
+    {
+        Znode? next = _tree.Find(Registry)?.FirstChild;
+        for (int read = 0; read < Capacity && next is { } record; read++, next = record.NextSibling)
+        {
+            if (NameOf(record) is not { } name)
+                continue;
+            foreach (string root in SubtreesOf(record))
+                yield return (name, root);
         }
     }
 
@@ -115,12 +135,8 @@ internal sealed class ApplicationTable
     private void Load()
     {
         List<ApplicationUsage> all = [];
-        Znode? next = _tree.Find(Registry)?.FirstChild;
-        for (int read = 0; read < Capacity && next is { } record; read++, next = record.NextSibling)
+        foreach ((string name, string root) in Registered().Take(MaxSubtrees))
         {
-            if (NameOf(record) is not { } name || RootOf(record) is not { } root)
-                continue;
-
             // Without overlapping roots, no znode is walked or counted twice.
             if (!all.Exists(other => IsAtOrUnder(root, other.Root) || IsAtOrUnder(other.Root, root)))
                 all.Add(_byRoot.TryGetValue(root, out ApplicationUsage? known) && known.Name == name ? known : Measure(name, root));

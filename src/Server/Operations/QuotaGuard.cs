@@ -26,7 +26,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce,
             return true;
         }
 
-        QuotaText limits = QuotaText.Read(limitsAt.Data.Span);
+        QuotaText limits = QuotaText.Read(limitsAt.Data.Span, keepsOthers: false);
         QuotaText usage = QuotaText.Read(usageAt.Data.Span);
         return (count == 0 || IsWithin(quota, "count", "CountLimit", usage.Count + count, limits.Count, limits.CountHardLimit, now))
             && (bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit, now));

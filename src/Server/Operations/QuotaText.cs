@@ -32,7 +32,8 @@ internal struct QuotaText
     public long? ByteHardLimit { get; set; }
 
     /// <summary>Parses quota text. Clients can write any text, so a malformed pair is ignored. Apache fails the write or exits.</summary>
-    public static QuotaText Read(ReadOnlySpan<byte> text)
+    /// <param name="keepsOthers">Whether to keep the keys that the server does not interpret, which allocates.</param>
+    public static QuotaText Read(ReadOnlySpan<byte> text, bool keepsOthers = true)
     {
         QuotaText read = new();
         if (text.Length > MaxLength)
@@ -43,7 +44,7 @@ internal struct QuotaText
             int end = text.IndexOfAny((byte)',', (byte)';');
             ReadOnlySpan<byte> pair = end < 0 ? text : text[..end];
             text = end < 0 ? [] : text[(end + 1)..];
-            read.TakePair(pair);
+            read.TakePair(pair, keepsOthers);
         }
 
         return read;
@@ -85,7 +86,7 @@ internal struct QuotaText
         return text.ToString();
     }
 
-    private void TakePair(ReadOnlySpan<byte> pair)
+    private void TakePair(ReadOnlySpan<byte> pair, bool keepsOthers)
     {
         int equals = pair.IndexOf((byte)'=');
         if (equals <= 0)
@@ -109,7 +110,7 @@ internal struct QuotaText
             CountHardLimit = value;
         else if (key.SequenceEqual("byteHardLimit"u8))
             ByteHardLimit = value;
-        else
+        else if (keepsOthers)
             Set(Encoding.UTF8.GetString(key), value);
     }
 }

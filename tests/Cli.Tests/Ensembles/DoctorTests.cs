@@ -80,10 +80,8 @@ public sealed class DoctorTests
     [InlineData("fsync Warning", "disk_slow=1")]
     [InlineData("", "disk_slow=0")]
     [InlineData("memory Warning", "memory_tree_bytes=81 memory_tree_limit_bytes=100")]
-    [InlineData("memory Warning", "memory_tree_bytes=96 memory_tree_limit_bytes=100")]
-    [InlineData("memory Warning", "memory_tree_bytes=90 memory_tree_limit_bytes=100 memory_rejected_writes=1")]
-    [InlineData("memory Error", "memory_tree_bytes=96 memory_tree_limit_bytes=100 memory_rejected_writes=1")]
-    [InlineData("memory Error", "memory_tree_bytes=99 memory_tree_limit_bytes=100")]
+    [InlineData("memory Warning", "memory_tree_bytes=990000 memory_tree_limit_bytes=1000000 memory_rejected_writes=1")]
+    [InlineData("memory Error", "memory_tree_bytes=999000 memory_tree_limit_bytes=1000000")]
     [InlineData("descriptors Warning", "open_file_descriptor_count=900 max_file_descriptor_count=1024")]
     [InlineData("", "open_file_descriptor_count=-1 max_file_descriptor_count=-1")]
     [InlineData("digest Error", "digest_mismatches_count=1")]
@@ -128,6 +126,12 @@ public sealed class DoctorTests
 
         Assert.Equal(expected, Describe(ServerCertificates.Check(Healthy with { Metrics = metrics }, DateTimeOffset.UnixEpoch)));
     }
+
+    [Theory]
+    [InlineData(15, false)]
+    [InlineData(13, true)]
+    public void Status_and_the_dashboard_show_an_expiry_when_the_alert_does(int days, bool expected) => Assert.Equal(expected, Assert.Single(
+        ServerCertificates.Check(Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }, DateTimeOffset.UnixEpoch)).NeedsAttention);
 
     private static string Describe(IEnumerable<Finding> findings) =>
         string.Join(", ", findings.Select(static finding => $"{finding.Check} {finding.Severity}"));

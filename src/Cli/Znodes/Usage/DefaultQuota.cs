@@ -33,7 +33,13 @@ internal static class DefaultQuota
 
         var store = new QuotaStore(client);
         long? treeLimit = status.Servers.Min(static server => ServerChecks.Metric(server, "memory_tree_limit_bytes"));
-        if (treeLimit is null || root.Name is QuotaStore.LimitsName or QuotaStore.UsageName)
+        if (treeLimit is null)
+        {
+            call.Output.Note("The application gets no default limit, because the servers report no memory limit.");
+            return null;
+        }
+
+        if (root.Name is QuotaStore.LimitsName or QuotaStore.UsageName)
             return null;
         if ((await store.ReadAsync(cancellationToken)).Exists(quota => quota.Overlaps(root)))
             return null;
@@ -54,6 +60,6 @@ internal static class DefaultQuota
     public static void ReportReplaced(Invocation call, IEnumerable<StoredQuota> replaced)
     {
         foreach (StoredQuota quota in replaced)
-            call.Output.Note($"The default limit of {quota.Path} no longer applies, because this quota replaces it.");
+            call.Output.Warning($"The default limit of {quota.Path} no longer applies. Whatever the new quota does not limit is now unlimited.");
     }
 }

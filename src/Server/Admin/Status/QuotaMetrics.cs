@@ -15,11 +15,12 @@ internal static class QuotaMetrics
     {
         AddNamespaces(metrics, quotas, tree);
         HashSet<Quota> named = [];
-        foreach (ApplicationUsage application in quotas.Applications.Read())
+        ILookup<string, ApplicationUsage> subtrees = quotas.Applications.Read().ToLookup(static usage => usage.Name, StringComparer.Ordinal);
+        foreach (ApplicationUsage application in quotas.Applications.Read().Where(static usage => !usage.IsService))
         {
             metrics.Gauge("application_znodes", application.Znodes, application.Name);
             metrics.Gauge("application_data_bytes", application.DataBytes, application.Name);
-            metrics.Gauge("application_memory_bytes", application.MemoryBytes, application.Name);
+            metrics.Gauge("application_memory_bytes", subtrees[application.Name].Sum(static usage => usage.MemoryBytes), application.Name);
             if (quotas.Find(application.Root) is not { } quota || quota.Path != application.Root)
                 continue;
 
