@@ -215,3 +215,11 @@ tests:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationQuotaNearlyFull", alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - interval: 1m
+    input_series:
+      - { series: 'client_certificates_expiring{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'client_certificates_expiring{job="coordination", instance="good"}', values: '1 1 0x30' }
+    promql_expr_test:
+      - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationClientCertificateExpiring", alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -170,3 +170,10 @@ groups:
         annotations:
           summary: "A subtree uses 80% of its quota or more. Run 'coordination quota list'."
           runbook: docs/server/alerts.md#coordinationquotanearlyfull
+      - alert: CoordinationClientCertificateExpiring
+        expr: client_certificates_expiring{job=~"coordination|zookeeper"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of a client of {{ $labels.instance }} expires soon or has expired. 'coordination doctor' names it."
+          runbook: docs/server/alerts.md#coordinationclientcertificateexpiring

@@ -67,14 +67,18 @@ internal sealed class AppAddCommand : CliCommand
         await plan.ExecuteAsync(call, cancellationToken);
         if (hasQuota)
         {
-            await quotas.SetAsync(application.Root, call.Get(_count), call.Get(_bytes), isSoft: false, cancellationToken);
+            DefaultQuota.ReportReplaced(
+                call, await quotas.SetAsync(application.Root, call.Get(_count), call.Get(_bytes), isSoft: false, cancellationToken));
             await QuotaSetCommand.CheckAsync(call, admin.Client, application.Root, cancellationToken);
         }
 
+        StoredQuota? limit = plan.CreatesRoot && !hasQuota
+            ? await DefaultQuota.ApplyAsync(call, admin.Client, status, application.Root, cancellationToken)
+            : null;
         files.Write();
         if (authority is not null)
             await CertificateIssuer.EnsureAsync(admin, authority, issued!, files.Certificate, cancellationToken);
-        Report(call, application, files, isNew);
+        Report(call, application, files, isNew, limit);
         if (status.Servers.Any(static server => ServerReport.Setting(server, "sessionSecret") == false))
             call.Output.Warning("One application can take over the sessions of another. Set coordination.ensembleSecretFile on every member.");
         return ExitCodes.Success;
@@ -83,7 +87,7 @@ internal sealed class AppAddCommand : CliCommand
     private static Option<string[]> Repeatable(string name, string helpName, string description) =>
         new(name) { Description = $"{description} You can repeat it.", HelpName = helpName };
 
-    private static void Report(Invocation call, RegisteredApplication application, ClientFiles files, bool isNew)
+    private static void Report(Invocation call, RegisteredApplication application, ClientFiles files, bool isNew, StoredQuota? limit)
     {
         (string name, ZnodePath root, IReadOnlyList<string> identities, IReadOnlyList<string> services) = application;
         string? certificate = File.Exists(files.Certificate) ? files.Certificate : null;
@@ -98,10 +102,13 @@ internal sealed class AppAddCommand : CliCommand
                 files.Settings,
                 files.Context,
                 Certificate = certificate,
+                DefaultLimit = limit is null ? null : new { Znodes = limit.Znodes.Limit, Bytes = limit.Bytes.Limit },
             },
             $"{(isNew ? "Added" : "Updated")} the application '{name}' with the root {root}, for {Identity.Describe(identities)}.",
             $"Deliver {files.Folder} as a secret, and set Coordination__SettingsDirectory to its path.",
             $"To run a command in its root, pass --app {name}.");
+        if (limit is not null && !call.Json)
+            call.Output.Line(DefaultQuota.Describe(limit));
         if (identities.Contains(Identity.EmptySubject, StringComparer.Ordinal))
             call.Output.Warning($"Every certificate without a subject has access to {root}. {AccessChecks.AdviceForEmptySubject(name)}");
         if (!identities.Any(Identity.IsCertificate))

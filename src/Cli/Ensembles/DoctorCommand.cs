@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Coordination.Cli.Applications;
+using Coordination.Cli.Certificates;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Dashboard;
@@ -10,6 +12,7 @@ namespace Coordination.Cli.Ensembles;
 internal sealed class DoctorCommand : CliCommand
 {
     private readonly Option<bool> _strict = new("--strict") { Description = "Also fail on warnings." };
+    private readonly FolderOptions _folder = new();
     private readonly Option<int> _maxZnodes = new("--max-znodes")
     {
         Description = "How many znodes to check in each application, and outside them. 0 checks only their roots.",
@@ -23,6 +26,7 @@ internal sealed class DoctorCommand : CliCommand
     {
         Add(_strict);
         Add(_maxZnodes);
+        Add(_folder.Directory);
     }
 
     public override string Remarks =>
@@ -117,6 +121,7 @@ internal sealed class DoctorCommand : CliCommand
             findings.AddRange(ZnodeChecks.Run(tree.Large));
         findings.AddRange(await protection.RootsAsync(cancellationToken));
         findings.AddRange(await LedgerChecks.RunAsync(client, status, cancellationToken));
+        findings.AddRange(await AccessChecks.RunAsync(call, client, registry, _folder, cancellationToken));
         findings.AddRange(await ApplicationChecks.RunAsync(client, tree.Map, cancellationToken));
         await UsageChecks.AddQuotasAsync(findings, client, status, protection, registry, cancellationToken);
     }

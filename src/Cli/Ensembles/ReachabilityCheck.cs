@@ -30,7 +30,8 @@ internal static class ReachabilityCheck
         {
             PortState.Rejecting => "Its port closes new connections at once, as it does when this host has reached maxClientCnxns or the server "
                 + "has reached maxCnxns. Close connections, or raise the limit. If the port is a proxy's, check the server behind it.",
-            PortState.Open => "Its port accepts connections. Check the TLS options, and whether the server is paused or overloaded.",
+            PortState.Open => "Its port accepts connections. Check the TLS options, and whether the server is paused or overloaded. "
+                + "This certificate may also have reached maxClientCnxns.",
             _ when IsInSync(status, server) => "The leader reports it as running. Check its client address, and the firewall.",
             _ => "Check whether its process is running. If it is, read its log, and check its address and the firewall.",
         };
