@@ -13,6 +13,7 @@ internal sealed class Administration : IAsyncDisposable
     private static readonly ZnodePath LockPath = new("/zookeeper/administration");
 
     private readonly long _session;
+    private IReadOnlyList<Acl> _caller = [];
 
     private Administration(CoordinationClient client, Znode held) => (Client, Acls, _session) = (client, new(client), held.Stat.EphemeralOwner);
 
@@ -22,7 +23,7 @@ internal sealed class Administration : IAsyncDisposable
     public AclEditor Acls { get; }
 
     /// <summary>The ACL entries that give the administrator all permissions.</summary>
-    public IReadOnlyList<Acl> Own { get; private set; } = [];
+    public IReadOnlyList<Acl> Own => [.. _caller.Where(entry => !IsOnlyForTransport(Identity.Of(entry)))];
 
     public Roster Roster { get; private set; } = new([], [], []);
 
@@ -39,7 +40,7 @@ internal sealed class Administration : IAsyncDisposable
         var administration = new Administration(client, await LockAsync(call, client, cancellationToken));
         try
         {
-            administration.Own = (await client.GetAclAsync(LockPath, cancellationToken)).Entries;
+            administration._caller = (await client.GetAclAsync(LockPath, cancellationToken)).Entries;
             administration.Roster = await Roster.ReadAsync(client, cancellationToken);
             return administration;
         }
@@ -50,7 +51,7 @@ internal sealed class Administration : IAsyncDisposable
         }
     }
 
-    public bool IsOwn(string identity) => Own.Any(entry => Identity.Of(entry) == identity);
+    public bool IsOwn(string identity) => _caller.Any(entry => Identity.Of(entry) == identity);
 
     /// <summary>Throws if the identity belongs to the administrator, a member or the application of <c>init</c>.</summary>
     public void RequireOrdinary(string identity)
@@ -88,6 +89,13 @@ internal sealed class Administration : IAsyncDisposable
         {
             // The znode ends with the session.
         }
+    }
+
+    /// <summary>A superuser who logs in needs some certificate to connect. That certificate alone must not get the administrator's access.</summary>
+    private bool IsOnlyForTransport(string identity)
+    {
+        bool hasLogin = _caller.Any(static entry => !Identity.IsCertificate(Identity.Of(entry)));
+        return hasLogin && Identity.IsCertificate(identity) && identity != Identity.Administrator;
     }
 
     private static async Task<Znode> LockAsync(Invocation call, CoordinationClient client, CancellationToken cancellationToken)

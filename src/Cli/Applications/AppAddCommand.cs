@@ -48,7 +48,8 @@ internal sealed class AppAddCommand : CliCommand
         RegisteredApplication application = Compose(call, admin.Roster);
         var znodes = new ApplicationZnodes(admin, application) { Guests = Identity.Parse(call, call.Get(_guests)) };
         znodes.RequireSeparate();
-        var files = new ClientFiles(folder, folder.ApplicationFile(name)) { Servers = _servers.Choose(call, folder.Servers, status) };
+        var defaults = new ClientFiles(folder, folder.ApplicationFile(name));
+        var files = new ClientFiles(folder, defaults.Certificate) { Servers = _servers.Choose(call, defaults, status) };
         await files.PrepareAsync(application);
 
         // Changing an existing application must work while the authority is kept offline.

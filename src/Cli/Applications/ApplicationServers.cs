@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json;
+using Coordination.Cli.Certificates;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -10,8 +12,10 @@ internal sealed class ApplicationServers
     public Option<string> Option { get; } =
         new("--app-servers") { Description = "The addresses at which the application reaches the members.", HelpName = "hosts" };
 
-    public ConnectionContext Choose(Invocation call, ConnectionContext own, EnsembleStatus status)
+    /// <param name="files">The application's files, with the administrator's addresses.</param>
+    public ConnectionContext Choose(Invocation call, ClientFiles files, EnsembleStatus status)
     {
+        ConnectionContext own = files.Servers;
         if (call.Get(Option)?.Trim() is { } given)
         {
             return given.Length > 0 && !given.Contains('/')
@@ -22,10 +26,10 @@ internal sealed class ApplicationServers
         if (ServerFeature.LeftOut(status) is [])
             return own;
 
-        string? members = AddressesOf(status.Configuration!.Members, own);
+        string? members = ReadEarlier(files.Context, own) ?? AddressesOf(status.Configuration!.Members, own);
         call.Output.Warning(members is null
             ? $"The application's settings name only {own.Hosts}. To name every member, pass {Option.Name}."
-            : $"The application's settings name {members}, from the member list. If it needs other addresses, pass {Option.Name}.");
+            : $"The application's settings name {members}. If it needs other addresses, pass {Option.Name}.");
         return members is null ? own : own with { Server = members, TlsServerName = null };
     }
 
@@ -40,5 +44,14 @@ internal sealed class ApplicationServers
                select new HostPort(member.Addresses[0].Host, listed?.Port ?? ownPort),
         ];
         return addresses.Distinct().Count() == addresses.Length ? string.Join(',', addresses) : null;
+    }
+
+    /// <summary>Returns the addresses that an earlier run wrote, unless they are the administrator's own.</summary>
+    private static string? ReadEarlier(string context, ConnectionContext own)
+    {
+        using JsonDocument document = InputFile.ParseJson(File.Exists(context) ? CertificateFile.ReadText(context) : "{}", context);
+        if (document.RootElement.ValueKind != JsonValueKind.Object || !document.RootElement.TryGetProperty("server", out JsonElement server))
+            return null;
+        return server.ToString().Split('/')[0] is [_, ..] hosts && hosts != own.Hosts ? hosts : null;
     }
 }

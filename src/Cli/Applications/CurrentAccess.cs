@@ -12,6 +12,7 @@ namespace Coordination.Cli.Applications;
 internal sealed class CurrentAccess(Invocation call, ConnectionContext settings, Roster? roster, IReadOnlyList<Acl> administrators)
 {
     private readonly HashSet<ZnodePath> _adjusted = [];
+    private readonly HashSet<ZnodePath> _closed = [];
     private readonly HashSet<ZnodePath> _unchecked = [];
     private readonly HashSet<string> _retired = new(roster?.Inactive ?? [], StringComparer.Ordinal);
     private readonly ILookup<ZnodePath, RegisteredApplication> _roots = (roster?.Applications ?? []).ToLookup(static application => application.Root);
@@ -82,7 +83,7 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
         if (adjusted.SequenceEqual(past))
             return past;
 
-        _adjusted.Add(path);
+        (adjusted.All(static entry => entry.Permissions == Permissions.None) ? _closed : _adjusted).Add(path);
         return AclEditor.WithoutEmptyEntries(adjusted);
     }
 
@@ -90,6 +91,13 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
     {
         if (_adjusted.Count > 0)
             call.Output.Note($"These ACLs are adjusted to today's applications and people: {Some(_adjusted)}.");
+        if (_closed.Count > 0)
+        {
+            call.Output.Warning(
+                $"Only the superuser can use these znodes, because their owners have lost access: {Some(_closed)}. "
+                + "To give them to the application, run 'coordination app add NAME --reset-acls'.");
+        }
+
         if (_unchecked.Count > 0)
         {
             call.Output.Warning(
@@ -122,6 +130,11 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
     {
         if (today.People.FirstOrDefault(each => each.Identity == identity) is { } person)
             return person.MayUse(OwnerOf(server)?.Name) ? person.Grant(Permissions.All).Permissions : Permissions.None;
-        return _retired.Contains(identity) ? Permissions.None : Permissions.All;
+
+        // An identity that was removed from one application may belong to another by now.
+        bool hasLeft = OwnerOf(server) is { } owner
+            ? today.Retired.Contains(identity, StringComparer.Ordinal) && !owner.Identities.Contains(identity, StringComparer.Ordinal)
+            : _retired.Contains(identity);
+        return hasLeft ? Permissions.None : Permissions.All;
     }
 }

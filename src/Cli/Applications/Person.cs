@@ -6,9 +6,13 @@ namespace Coordination.Cli.Applications;
 /// <param name="Application">The application to which the person is confined, or null for access to all.</param>
 internal sealed record Person(string Name, string Identity, bool IsFull, string? Application = null)
 {
-    /// <summary>Whether the identity has a subject that the tool issues for this name.</summary>
+    /// <summary>Whether the person was added with a certificate from another authority.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsExternal { get; init; }
+
+    /// <summary>Whether the tool issues the certificates. The subject counts too, because release 0.3.0 drops <see cref="IsExternal"/>.</summary>
     [JsonIgnore]
-    public bool IsIssued => Identity.Split('~')[0] == Applications.Identity.OfName(Name);
+    public bool IsIssued => !IsExternal && Identity.Split('~')[0] == Applications.Identity.OfName(Name);
 
     public string DescribeAccess() =>
         $"{(IsFull ? "full" : "read-only")} access to {(Application is null ? "all applications" : $"the application '{Application}' only")}";

@@ -89,7 +89,12 @@ internal sealed class CertIssueCommand : CliCommand
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
         Person? known = admin.Roster.FindPerson(name);
         string identity = ParseIdentity(call) ?? known?.Identity ?? admin.Roster.NewIdentity(name);
-        var person = new Person(name, identity, call.Get(_full), call.Connection.Application);
+
+        // A change of role without --app must not open the other applications.
+        var person = new Person(name, identity, call.Get(_full), call.Connection.Application ?? known?.Application)
+        {
+            IsExternal = call.Get(_identity) is not null || known is { IsExternal: true },
+        };
         var access = new PersonAccess(admin, person);
         var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
         List<string> consequences = await access.PlanAsync(shared, cancellationToken);
@@ -97,12 +102,9 @@ internal sealed class CertIssueCommand : CliCommand
         string chroot = person.Application is null ? "" : admin.Roster.RequireApplication(person.Application).Root.Value;
         var files = new ClientFiles(folder, folder.PersonFile(name)) { Servers = folder.Servers with { Server = folder.Servers.Server + chroot } };
         await files.PrepareAsync(application: null);
-
-        // Changing a person's access must work without an authority, which an ensemble from the chart never has.
-        bool issues = call.Get(_identity) is null && person.IsIssued && (known is null || folder.HasAuthority);
-        if (issues && !folder.HasAuthority)
+        if (person.IsIssued && !folder.HasAuthority)
             call.Output.Note("If the person has a certificate from your own authority, pass it as --identity.");
-        using CertificateAuthority? authority = issues ? await folder.OpenClientAuthorityAsync(cancellationToken) : null;
+        using CertificateAuthority? authority = person.IsIssued ? await folder.OpenClientAuthorityAsync(cancellationToken) : null;
         await call.ConfirmConsequencesAsync(consequences, $"Give '{name}' {person.DescribeAccess()}?", cancellationToken);
 
         await shared.ApplyAsync(cancellationToken);
@@ -132,7 +134,6 @@ internal sealed class CertIssueCommand : CliCommand
                 Expires = certificate is null ? null : Formats.Time(certificate.Expires),
                 File = file,
                 Context = context,
-                Application = context is null ? null : call.Connection.Application,
             },
             certificate is null
                 ? $"No certificate was issued. The context expects the one of {identity}, with its private key, in {file}."

@@ -6,7 +6,7 @@ namespace Coordination.Cli;
 internal static class IgnoredOptions
 {
     private static readonly string[] EnsembleWide = ["app", "authority", "backup", "cert", "doctor", "end-hold", "members", "status", "transfer"];
-    private static readonly string[] UsingAdminServer = ["authority", "backup", "cert issue", "cert revoke", "end-hold", "transfer"];
+    private static readonly string[] UsingAdminServer = ["authority", "backup", "cert issue", "end-hold", "transfer"];
 
     // These commands store the connection options, or pass them on to other commands.
     private static readonly string[] Forwarding = ["context", "shell"];

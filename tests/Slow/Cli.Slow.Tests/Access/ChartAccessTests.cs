@@ -24,6 +24,8 @@ public sealed class ChartAccessTests
         (await AdministerAsync(Add)).Expect(ExitCodes.Rejected, "member 2, 3");
         (await AdministerAsync($"{Add} --skip-unreachable")).Expect(ExitCodes.Success, "member 2, 3").Expect(ExitCodes.Success, "--app-servers");
         (await AdministerAsync($"{Add} --skip-unreachable --app-servers {all}")).Expect(ExitCodes.Success);
+        (await AdministerAsync($"{Add} --skip-unreachable")).Expect(ExitCodes.Success, all);
+        (await RunAsync("ls / --context apps/orders/context.json --tls-cert operator.pem")).Expect(ExitCodes.AccessDenied);
         string settings = await File.ReadAllTextAsync(pods.Tool.Directory.Combine("apps/orders/appsettings.Production.json"), Cancellation);
         Assert.Contains($"{all}/apps/orders", settings, StringComparison.Ordinal);
         (await RunAsync("create /a --context apps/orders/context.json")).Expect(ExitCodes.Success);

@@ -44,8 +44,10 @@ public sealed class PeopleTests
         await server.SucceedAsync($"create /a {AsAnn}", "get /apps/orders/a");
         await server.DenyAsync($"ls /apps/billing {Ann}");
 
-        await server.ExpectAsync("cert issue ann --full", ExitCodes.Declined, "all applications");
-        await server.SucceedAsync("cert issue ann --full --yes", "app add shop", $"create /apps/shop/a {AsAnn}", $"ls /apps/billing {AsAnn}");
+        await server.SucceedAsync("cert issue ann --read-only --yes", $"get /a {AsAnn}");
+        await server.DenyAsync($"ls /apps/billing {Ann}", $"set /a 1 {AsAnn}");
+        await server.ExpectAsync("cert issue ann --read-only --authority typo", ExitCodes.Usage, "does not exist");
+        await server.SucceedAsync("cert revoke ann --yes", "cert issue ann --full", $"ls /apps/billing {AsAnn}");
     }
 
     [Fact]
@@ -68,7 +70,7 @@ public sealed class PeopleTests
     {
         await using SecuredServer server = await StartAsync();
         server.IssueByHand("CN=Ann Lee, O=Acme", "old.pem");
-        server.IssueByHand("CN=Ann Roe, O=Acme", "new.pem");
+        server.IssueByHand("CN=ann", "new.pem");
         await server.SucceedAsync("app add orders", "cert issue ann --full --identity old.pem", "ls /apps/orders --tls-cert old.pem");
 
         foreach (string taken in (string[])["CN=admin", "CN=orders", "old.pem"])
@@ -79,7 +81,7 @@ public sealed class PeopleTests
         await server.SucceedAsync("ls /apps/orders --tls-cert new.pem");
         await server.DenyAsync("ls /apps/orders --tls-cert old.pem", "create /apps/orders/a --tls-cert new.pem");
         Assert.False(File.Exists(server.PathOf("ensemble/people/ann/ann.pem")));
-        Assert.Contains("CN=Ann Roe", (await server.SucceedAsync("cert list")).Error, StringComparison.Ordinal);
+        Assert.Contains("x509:CN=ann", (await server.SucceedAsync("cert list")).Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using Coordination.Cli.Slow.Tests.Ensembles;
+using Coordination.Cli.Tests;
 using Coordination.Cli.Tests.Applications;
 using Coordination.Client;
 using Coordination.Testing;
@@ -50,6 +52,21 @@ public sealed class RestoredAccessTests : IDisposable
     }
 
     [Fact]
+    public async Task An_identity_that_has_moved_to_another_application_does_not_regain_a_restored_root()
+    {
+        await using SecuredServer server = await StartAsync(dataDirectory: _data.Path);
+        server.IssueByHand("CN=worker", "worker.pem");
+        await server.SucceedAsync("app add orders", "app add orders --identity worker.pem", "create /apps/orders/own --acl x509:CN=worker:cdrwa");
+        string restore = $"{await MarkAsync(server)} /apps/orders";
+        await server.SucceedAsync("app add orders --remove-identity worker.pem --yes", "app add shop --identity worker.pem --yes", "rm -r /apps/orders --yes");
+
+        await server.ExpectAsync(restore, ExitCodes.Success, "--reset-acls");
+
+        await server.DenyAsync("ls /apps/orders --tls-cert worker.pem", "get /apps/orders/own --tls-cert worker.pem");
+        await server.SucceedAsync("app add orders --reset-acls --yes", $"get /own {AsOrders}");
+    }
+
+    [Fact]
     public async Task A_deleted_registry_is_restored_with_a_warning()
     {
         await using SecuredServer server = await StartAsync(dataDirectory: _data.Path);
@@ -60,6 +77,36 @@ public sealed class RestoredAccessTests : IDisposable
         await server.ExpectAsync(restore, ExitCodes.Success, "the access that they had in the backup");
 
         await server.SucceedAsync($"ls / --app orders {AsOrders}");
+    }
+
+    [Fact]
+    public async Task Doctor_reports_a_revocation_that_a_full_restore_undid_until_it_is_repeated()
+    {
+        await using var tool = new TestTool();
+        string Ports() => string.Join(',', LoopbackPort.Free(3));
+        await tool.SucceedAsync("init", "--client-port", Ports(), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports());
+        tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
+        string[] files = [.. Enumerable.Range(1, 3).Select(static id => $"ensemble/member-{id}/zoo.cfg")];
+        RunningCommand[] members = Serve();
+        await tool.WaitForMembersAsync(3);
+        await tool.SucceedAsync("cert", "issue", "ann", "--full");
+        await tool.SucceedAsync("backup", "monday.snapshot");
+        await tool.SucceedAsync("cert", "revoke", "ann", "--yes");
+        Assert.DoesNotContain("revocation", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+
+        await Task.WhenAll(members.Select(static member => member.InterruptAsync()));
+        foreach (string lost in Directory.GetDirectories(tool.Directory.Path, "version-2", SearchOption.AllDirectories))
+            Directory.Delete(lost, recursive: true);
+        await tool.SucceedAsync(["restore", "monday.snapshot", "--overwrite", .. files.Select(static file => $"--config={file}")]);
+        Serve();
+        await Eventually.HoldsAsync(async () => (await tool.RunAsync("end-hold", "--yes")).ExitCode == ExitCodes.Success, static () => "end-hold");
+        await tool.WaitForMembersAsync(3);
+
+        Assert.Contains("revoked certificates of x509:CN=ann", (await tool.RunAsync("doctor")).Expect(ExitCodes.CheckFailed).Output, StringComparison.Ordinal);
+        await tool.SucceedAsync("cert", "revoke", "--again");
+        Assert.DoesNotContain("revocation", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+
+        RunningCommand[] Serve() => [.. files.Select(file => tool.Start(["serve", file, .. SecureEnsembleTests.Steady]))];
     }
 
     public void Dispose() => _data.Dispose();
