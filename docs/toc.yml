@@ -69,6 +69,7 @@
     - href: server/kerberos.md
     - href: server/audit-log.md
     - href: server/monitoring.md
+    - href: server/clients.md
     - href: server/alerts.md
     - href: server/admin-server.md
     - href: server/backup.md

@@ -58,6 +58,7 @@ internal sealed class DashboardBackend
             ["search"] = searches.SearchAsync,
             ["znode"] = znodes.ZnodeAsync,
             ["value"] = znodes.ValueAsync,
+            ["clients"] = new ClientsView(Client, ensemble).ReadAsync,
             ["ensemble"] = (_, token) => EnsembleView.ReadAsync(ensemble, token),
         };
     }
@@ -76,9 +77,9 @@ internal sealed class DashboardBackend
         if (!_views.TryGetValue(request.View, out var view))
             throw new RequestRejectedException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
-        // Cache the expensive views for longer: "ensemble" connects to every server, "jobs" reads every job, and "history" reads the whole
-        // configuration to detect writes that are missing from the history.
-        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "history" or "jobs" ? 800 : 80);
+        // Cache the expensive views for longer: "ensemble" and "clients" connect to every server, "jobs" reads every job, and "history"
+        // reads the whole configuration to detect writes that are missing from the history.
+        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "clients" or "history" or "jobs" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }
 

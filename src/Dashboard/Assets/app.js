@@ -1,6 +1,7 @@
 // Shows the view that the URL names, and refreshes it every second while the tab is visible.
 import { read } from './api.js';
 import { refreshApplications, showApplications } from './applications.js';
+import { clients } from './clients.js';
 import { configuration } from './configuration.js';
 import { h, hasSelection, update } from './dom.js';
 import { ensemble } from './ensemble.js';
@@ -16,7 +17,7 @@ import { takeToken } from './token.js';
 import { badge, button, empty } from './widgets.js';
 import { search, znodes } from './znodes.js';
 
-const pages = new Map(Object.entries({ overview, locks, elections, services, jobs, configuration, history, znodes, search, ensemble }));
+const pages = new Map(Object.entries({ overview, locks, elections, services, jobs, configuration, history, znodes, search, clients, ensemble }));
 const interval = 1000;
 const loadingInterval = 100;
 const staleAfter = 5000;

@@ -3,7 +3,8 @@ using Coordination.Client;
 namespace Coordination.Dashboard;
 
 /// <summary>A member that may have clients which are not listed.</summary>
-internal sealed record UnknownMember(string Member, string Reason);
+/// <param name="NeverReports">Whether the member serves, but has no report for this caller.</param>
+internal sealed record UnknownMember(string Member, string Reason, bool NeverReports = false);
 
 /// <summary>The clients of all members. Only a complete list shows that an identity or a certificate is unused.</summary>
 internal sealed record ConnectedClients(IReadOnlyList<ClientGroup> Groups, IReadOnlyList<UnknownMember> Unknown)
@@ -26,8 +27,9 @@ internal sealed record ConnectedClients(IReadOnlyList<ClientGroup> Groups, IRead
         {
             ClientGroup?[] reported = [.. ClientGroup.ReportedBy(server)];
             parts.AddRange(reported.OfType<ClientGroup>());
+            bool neverReports = server.Problem is null && server.Diagnostics.GetValueOrDefault("clients") is null or "denied";
             if (WhyUnknown(server, isMalformed: Array.Exists(reported, static group => group is null)) is { } reason)
-                unknown.Add(new(server.Address, reason));
+                unknown.Add(new(server.Address, reason, neverReports));
         }
 
         return new(Merge(parts.Where(static part => part.Sessions > 0)), [.. unknown, .. NotAsked(status)])
@@ -52,7 +54,7 @@ internal sealed record ConnectedClients(IReadOnlyList<ClientGroup> Groups, IRead
         _ when isMalformed => "the report cannot be read",
         "complete" => null,
         "truncated" => "there are too many identities and certificates to list all",
-        "denied" => "the report needs the TLS certificate of the administrator, or of a person who may see all applications",
+        "denied" => "the report needs a TLS connection with the certificate of the administrator, or of a person who may see all applications",
         _ when server.Role == ServerRole.NotServing => "there is no leader yet",
         _ when server.Problem is not null => "there was no answer",
         _ => "no report arrived. It needs Coordination 0.4 or later, with mntr or diag in 4lw.commands.whitelist",

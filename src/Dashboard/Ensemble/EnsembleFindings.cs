@@ -13,6 +13,7 @@ internal static class EnsembleFindings
         .. status.Servers.Where(static server => server.Role == ServerRole.Unreachable).Select(Unreachable),
         .. EnsembleChecks.NextFailure(status),
         .. QuotaChecks.Run(status),
+        .. ClientRisks.Check(status),
         .. from server in status.Servers
            from finding in ServerChecks.Run(server).Concat(ServerCertificates.Check(server, now))
            select finding with { Subject = server.Address },

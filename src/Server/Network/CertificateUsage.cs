@@ -8,7 +8,7 @@ namespace Coordination.Server.Network;
 /// </summary>
 internal sealed class CertificateUsage(TimeProvider time)
 {
-    private const int MaxRejected = 64;
+    private const int MaxRejected = 256;
 
     private static readonly TimeSpan RejectionRetention = TimeSpan.FromMinutes(1);
 
@@ -40,7 +40,7 @@ internal sealed class CertificateUsage(TimeProvider time)
     {
         lock (_gate)
         {
-            _rejected.RemoveAll(entry => entry.Certificate == expired);
+            _rejected.RemoveAll(entry => entry.Certificate == expired && entry.Address.Equals(address));
             if (_rejected.Count == MaxRejected)
                 _rejected.RemoveAt(0);
             _rejected.Add((expired, address, time.GetTimestamp()));

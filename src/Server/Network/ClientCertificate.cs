@@ -12,6 +12,7 @@ internal sealed record ClientCertificate(string Subject, string Key)
     /// <summary>The key of the root of the verified chain, or empty if it is unknown. Two authorities can have the same name.</summary>
     public string Authority { get; init; } = "";
 
+    /// <summary>The validity period of the certificate, or of an intermediate authority that expires earlier.</summary>
     public CertificateLifetime Lifetime { get; init; }
 
     public static string KeyOf(X509Certificate2 certificate) =>

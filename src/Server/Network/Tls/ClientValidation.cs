@@ -12,6 +12,8 @@ internal sealed class ClientValidation
     private const X509ChainStatusFlags Untrusted =
         X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.NotSignatureValid;
 
+    private CertificateLifetime? _lifetime;
+
     /// <inheritdoc cref="ClientCertificate.Authority"/>
     public string Authority { get; private set; } = "";
 
@@ -31,6 +33,10 @@ internal sealed class ClientValidation
         {
             if (errors == SslPolicyErrors.None && chain?.ChainElements is [.., var root])
                 Authority = ClientCertificate.KeyOf(root.Certificate);
+
+            // Leave out the root, which the trust store can replace with an extended copy while the connection is open.
+            if (chain?.ChainElements is { Count: > 2 } path)
+                _lifetime = path.SkipLast(1).Select(static one => CertificateLifetime.Of(one.Certificate)).MinBy(static one => one.NotAfter);
             bool isAccepted = validate(sender, certificate, chain, errors);
             if (!isAccepted)
                 RecordRejection(certificate as X509Certificate2, chain);
@@ -44,7 +50,7 @@ internal sealed class ClientValidation
         new(DistinguishedName.ToRfc2253(certificate.SubjectName.RawData), ClientCertificate.KeyOf(certificate))
         {
             Authority = Authority,
-            Lifetime = CertificateLifetime.Of(certificate),
+            Lifetime = _lifetime ?? CertificateLifetime.Of(certificate),
         };
 
     private static string ReasonFor(X509Certificate2 certificate, X509ChainStatusFlags errors, DateTimeOffset now)

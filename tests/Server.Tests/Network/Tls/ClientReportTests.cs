@@ -1,6 +1,8 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Network;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Monitoring;
 using Coordination.Testing;
@@ -15,17 +17,33 @@ public sealed class ClientReportTests : IAsyncLifetime
     private TlsFixture _fixture = null!;
 
     public async ValueTask InitializeAsync() => _fixture = await TlsFixture.StartAsync(
-        (options, _) =>
-        {
-            options.Security.SuperSubject = "CN=admin";
-            options.Tls.TrustedRoots.Add(_namesake.Root);
-        },
-        _time);
+        static (options, _) => options.Security.SuperSubject = "CN=admin", _time);
 
     public async ValueTask DisposeAsync()
     {
         await _fixture.DisposeAsync();
         _namesake.Dispose();
+    }
+
+    [Fact]
+    public async Task Sessions_are_listed_by_certificate_with_the_key_of_its_authority()
+    {
+        await _fixture.RestartAsync(options => options.Tls.TrustedRoots.Add(_namesake.Root));
+        (X509Certificate2 old, X509Certificate2 renewed) = (Issue(_fixture.Authority), Issue(_namesake));
+        using RawClient first = await _fixture.ConnectAsync(old);
+        using RawClient second = await _fixture.ConnectAsync(old);
+        using RawClient third = await _fixture.ConnectAsync(renewed);
+        using RawClient sessionless = await _fixture.DialAsync(old);
+        using RawClient plain = await _fixture.Server.ConnectAsync();
+
+        string report = await DiagAsync("CN=admin");
+
+        Assert.Contains($"\tx509%3ACN%3Dorders\t2\t127.0.0.1=2\t{Keys(old, _fixture.Authority)}", report, StringComparison.Ordinal);
+        Assert.Contains($"\tx509%3ACN%3Dorders\t1\t127.0.0.1=1\t{Keys(renewed, _namesake)}", report, StringComparison.Ordinal);
+        Assert.EndsWith("client.2\tanonymous\t1\t127.0.0.1=1\nclients\tcomplete\n", report, StringComparison.Ordinal);
+
+        static string Keys(X509Certificate2 certificate, TestAuthority authority) =>
+            $"{ClientCertificate.KeyOf(certificate)}\t{ClientCertificate.KeyOf(authority.Root)}\t{new DateTimeOffset(certificate.NotAfter).ToUnixTimeSeconds()}\tvalid\n";
     }
 
     [Fact]
@@ -85,11 +103,33 @@ public sealed class ClientReportTests : IAsyncLifetime
         Assert.Equal("0", await ExpiringAsync());
     }
 
+    [Fact]
+    public async Task A_certificate_expires_with_its_intermediate_authority()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 issuer = _fixture.Authority.Issue(
+            "CN=Issuer", static request => request.CertificateExtensions[0] = new X509BasicConstraintsExtension(true, false, 0, true), from: -29, until: 1);
+        using X509Certificate2 leaf = new CertificateRequest("CN=orders", key, HashAlgorithmName.SHA256).Create(
+            issuer.SubjectName, X509SignatureGenerator.CreateForECDsa(issuer.GetECDsaPrivateKey()!), _time.Start.AddDays(-1), _time.Start.AddDays(20), [1]);
+        using X509Certificate2 withKey = X509CertificateLoader.LoadPkcs12(leaf.CopyWithPrivateKey(key).Export(X509ContentType.Pkcs12), null);
+        using RawClient client = await RawClient.DialAsync(_fixture.Secure);
+
+        await client.BeginTlsAsync(_fixture.OptionsOf(withKey, chain: [issuer]));
+        await client.HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
+
+        Assert.Equal("1", await ExpiringAsync());
+    }
+
+    /// <summary>Adds the authority's key identifier, without which only one of two roots with the same name may be tried.</summary>
+    private static X509Certificate2 Issue(TestAuthority authority, string subject = "CN=orders") => authority.Issue(
+        subject, request => request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority.Root, includeKeyIdentifier: true, includeIssuerAndSerial: false)));
+
     private async Task<string> ExpiringAsync() => (await _fixture.Server.Host.MntrAsync())["zk_client_certificates_expiring"];
 
     private async Task<string> DiagAsync(string? subject)
     {
-        using RawClient client = subject is null ? await _fixture.Server.DialAsync() : await _fixture.DialAsync(_fixture.Authority.Issue(subject));
+        using RawClient client = subject is null ? await _fixture.Server.DialAsync() : await _fixture.DialAsync(Issue(_fixture.Authority, subject));
         await client.SendBytesAsync("diag"u8.ToArray());
         return Encoding.UTF8.GetString(await client.ReadToEndAsync());
     }

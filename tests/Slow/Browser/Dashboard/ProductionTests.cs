@@ -35,6 +35,8 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         await ShowsAsync(window, "Ensemble", "failed", "can take no failure", "New connections to voter 1 fail");
         await window.Page.SetViewportSizeAsync(360, 900);
         await window.AssertFitsAsync();
+        await ShowsAsync(window, "Clients", "failed", "x509:CN=admin", "are unknown: there was no answer");
+        await window.AssertFitsAsync();
     }
 
     public ValueTask DisposeAsync() => _production.DisposeAsync();
@@ -56,6 +58,7 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         await ShowsAsync(window, "Overview", "all", "No problems found", "2 jobs", "2 services, 2 instances", "2 instances reporting");
         foreach (string tab in (string[])["Locks", "Elections", "Jobs", "Services"])
             await ShowsAsync(window, tab, "all", orders, billing);
+        await ShowsAsync(window, "Clients", "all", "x509:CN=orders", "x509:CN=billing", "x509:CN=support", "Valid");
         await ShowsAsync(window, "Configuration", "all", "billing", "orders");
 
         await window.Page.Locator("#application").SelectOptionAsync("orders");
@@ -78,6 +81,7 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         {
             await ShowsAsync(window, "Overview", "billing", "No problems found", "1 job", "2 services, 2 instances");
             await ShowsAsync(window, "Elections", "billing", "1 election", billing);
+            await ShowsAsync(window, "Clients", "billing", "are unknown");
         }
 
         await using DashboardWindow outside = await OpenAsync("--context", Billing, "--server", _production.ConnectionString);
