@@ -53,6 +53,7 @@
     - href: cli/recipes.md
     - href: cli/config.md
     - href: cli/applications.md
+    - href: cli/authorities.md
     - href: cli/servers.md
     - href: cli/ensembles.md
     - href: cli/shell.md

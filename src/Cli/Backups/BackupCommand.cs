@@ -31,7 +31,7 @@ internal sealed class BackupCommand : CliCommand
 
     public override string Remarks =>
         "The backup holds the whole tree at one zxid, including its secrets. It comes from the first AdminServer that can provide one, and "
-        + "needs an identity that coordination.adminUsers admits, usually the superuser.";
+        + "needs a certificate from 'cert issue --backup', or an identity that coordination.adminUsers admits.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -186,7 +186,7 @@ internal sealed class BackupCommand : CliCommand
         return response.StatusCode switch
         {
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden =>
-                new(ExitCodes.AccessDenied, $"{reason} A backup needs the superuser, or another identity in coordination.adminUsers."),
+                new(ExitCodes.AccessDenied, $"{reason} A backup needs the superuser, an identity in coordination.adminUsers, or 'cert issue --backup'."),
             HttpStatusCode.OK or HttpStatusCode.NotFound =>
                 new(ExitCodes.Rejected, $"{reason} A backup needs the AdminServer of Coordination, or of Apache ZooKeeper 3.9 or later."),
             _ => new(ExitCodes.Rejected, reason),

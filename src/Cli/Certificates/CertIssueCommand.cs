@@ -7,12 +7,13 @@ namespace Coordination.Cli.Certificates;
 
 internal sealed class CertIssueCommand : CliCommand
 {
-    private readonly Argument<string> _name = new("name") { Description = "A person's name, or member-N for a member." };
+    private readonly Argument<string> _name = new("name") { Description = "The name of a person or a backup job, or member-N for a member." };
     private readonly Option<bool> _readOnly = ZnodeOptions.Flag("--read-only", "The person may read all applications, or the one in --app, including secrets.");
     private readonly Option<bool> _full = ZnodeOptions.Flag("--full", "The person may also change that data.");
     private readonly Option<string> _identity =
         new("--identity") { Description = "Use the person's certificate from your own authority, instead of issuing one.", HelpName = "subject|file" };
 
+    private readonly Option<bool> _backup = ZnodeOptions.Flag("--backup", "The certificate is for a job that may only take backups.");
     private readonly Option<string[]> _hosts = new("--host") { Description = "A member's host name or address. You can repeat it.", HelpName = "host" };
     private readonly Option<string[]> _keepAccess = SharedZnodes.KeepAccessOption();
     private readonly Option<bool> _skipUnreachable = ServerFeature.SkipUnreachableOption();
@@ -20,11 +21,11 @@ internal sealed class CertIssueCommand : CliCommand
 
     public CertIssueCommand()
         : base(
-            "issue", "Issue a certificate for a person or a member.",
+            "issue", "Issue a certificate for a person, a backup job or a member.",
             "coordination cert issue ann --read-only", "coordination cert issue bob --full --app billing",
-            "coordination cert issue member-4 --host zk4.example")
+            "coordination cert issue nightly --backup", "coordination cert issue member-4 --host zk4.example")
     {
-        AddAll([_name, _readOnly, _full, _identity, _hosts, _keepAccess, _skipUnreachable, .. _folder.All]);
+        AddAll([_name, _readOnly, _full, _identity, _backup, _hosts, _keepAccess, _skipUnreachable, .. _folder.All]);
         AddYesOption();
     }
 
@@ -32,7 +33,7 @@ internal sealed class CertIssueCommand : CliCommand
         "Repeat the command to replace a person's access. An application gets its certificate from 'coordination app add'.";
 
     /// <summary>The options that each select a kind of certificate.</summary>
-    private Option[] Kinds => [_readOnly, _full, _hosts];
+    private Option[] Kinds => [_readOnly, _full, _backup, _hosts];
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -46,6 +47,9 @@ internal sealed class CertIssueCommand : CliCommand
         }
 
         RefusePersonOptions(call);
+        if (call.Get(_backup))
+            return await BackupAccess.IssueAsync(call, folder, name, cancellationToken);
+
         string[] hosts = [.. (call.Get(_hosts) ?? []).SelectMany(EnsemblePlan.ParseHostList).SelectMany(EnsemblePlan.NamesOf)];
         if (hosts.Length == 0 || !HolderName.IsMember(name))
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Applications;
+using Coordination.Cli.Authorities;
 using Coordination.Cli.Servers;
 
 namespace Coordination.Cli.Certificates;
@@ -8,7 +9,7 @@ namespace Coordination.Cli.Certificates;
 internal sealed class CertRenewCommand : CliCommand
 {
     private readonly Argument<string?> _name =
-        new("name") { Description = "An application, a person, admin, app or member-N.", Arity = ArgumentArity.ZeroOrOne };
+        new("name") { Description = "An application, a person, a backup job, admin, app or member-N.", Arity = ArgumentArity.ZeroOrOne };
 
     private readonly Option<string> _file = new("--file") { Description = "Renew this PEM file, which you made yourself.", HelpName = "file" };
     private readonly FolderOptions _folder = new();
@@ -37,17 +38,23 @@ internal sealed class CertRenewCommand : CliCommand
             new { renewed.Identity, renewed.Key, Expires = Formats.Time(renewed.Expires), File = file },
             $"Renewed {file}. It is valid until {Formats.Date(renewed.Expires)}.",
             "Replace each deployed copy of the file." + (isRecorded ? $" Then run: coordination cert revoke {target} --previous" : ""));
+        if (Replacement.Find(folder) is not null)
+            call.Output.Warning($"The authorities are being replaced. Deploy a client's certificate only together with the new {TrustFile.Servers}.");
         return ExitCodes.Success;
     }
 
     private static async Task<Renewal> RenewClientAsync(Invocation call, EnsembleFolder folder, string name, CancellationToken cancellationToken)
     {
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
-        if (new Holders(folder, admin.Roster).Named(name) is not { File: { } file, Identity: var identity })
+        Holder holder = new Holders(folder, admin.Roster).Named(name);
+        if (holder is not { File: { } file, Identity: var identity } || (holder.Role == HolderRole.Backup && !File.Exists(file)))
         {
             throw new CliException(
                 ExitCodes.NotFound, $"The tool issues no certificate for '{name}'. See 'coordination cert list', or pass --file with one that you made.");
         }
+
+        if (holder.Role == HolderRole.Backup)
+            return new(file, await BackupAccess.RenewAsync(admin, folder, holder, cancellationToken), true);
 
         using CertificateAuthority authority = await folder.OpenClientAuthorityAsync(cancellationToken);
         return new(file, await CertificateIssuer.IssueAsync(admin, authority, identity, file, cancellationToken), true);
@@ -74,13 +81,26 @@ internal sealed class CertRenewCommand : CliCommand
         string[] hosts = CertificateFile.HostsOf(old);
         using CertificateAuthority members = folder.OpenMemberAuthority();
         if (members.HasIssued(old) && hosts.Length > 0)
-            return new(file, CertificateIssuer.ReplaceUnrecorded(file, members.Issue(old.SubjectName, hosts)), false);
+            return new(file, CertificateIssuer.ReplaceUnrecorded(file, members.Reissue(old)), false);
 
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
         using CertificateAuthority clients = await folder.OpenClientAuthorityAsync(cancellationToken);
         CertificateAuthority issuer = Array.Find([members, clients], authority => authority.HasIssued(old))
+            ?? SuccessorFor(old, members, clients)
             ?? throw CliException.Usage($"{file} was issued by another authority ({old.Issuer}). Renew it there.");
-        return new(file, await CertificateIssuer.ReplaceAsync(admin, file, issuer.Issue(old.SubjectName, hosts), cancellationToken), true);
+        return new(file, await CertificateIssuer.ReplaceAsync(admin, file, issuer.Reissue(old), cancellationToken), true);
+    }
+
+    /// <summary>Returns the authority that has replaced the certificate's own, or null.</summary>
+    private static CertificateAuthority? SuccessorFor(X509Certificate2 old, CertificateAuthority members, CertificateAuthority clients)
+    {
+        if (!members.HasReplacedIssuerOf(old))
+            return null;
+        if (old.Issuer.StartsWith($"CN={CertificateAuthority.ClientsName} ", StringComparison.Ordinal))
+            return clients;
+        return CertificateFile.HostsOf(old).Length == 0
+            ? members
+            : throw CliException.Usage("The member's certificate is from a replaced authority. Run 'coordination authority switch' or 'cert issue'.");
     }
 
     private sealed record Renewal(string File, KnownCertificate Certificate, bool IsRecorded);

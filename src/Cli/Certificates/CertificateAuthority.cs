@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Network;
 
 namespace Coordination.Cli.Certificates;
 
@@ -9,6 +10,11 @@ internal sealed class CertificateAuthority : IDisposable
 {
     /// <summary>The longest validity that macOS accepts for a server certificate.</summary>
     public const int CertificateDays = 825;
+
+    public const string MembersName = "Coordination members";
+    public const string ClientsName = "Coordination clients";
+
+    public const string RetiredFileName = "retired.pem";
 
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";
@@ -46,6 +52,8 @@ internal sealed class CertificateAuthority : IDisposable
     /// <summary>The root certificate and its private key.</summary>
     public string SecretPem => RootPem + _key.ExportPkcs8PrivateKeyPem() + "\n";
 
+    private X509Certificate2Collection Retired { get; init; } = [];
+
     /// <summary>Loads an authority from a file with its <see cref="SecretPem"/>.</summary>
     public static CertificateAuthority Load(string file)
     {
@@ -55,7 +63,10 @@ internal sealed class CertificateAuthority : IDisposable
             var root = X509Certificate2.CreateFromPem(pem, pem);
             if (root.NotAfter.ToUniversalTime() <= DateTime.UtcNow)
                 throw CliException.Usage($"The certificate authority in {file} has expired.");
-            return new(root, root.GetECDsaPrivateKey() ?? throw new CryptographicException("Its key is not an ECDSA key."));
+            return new(root, root.GetECDsaPrivateKey() ?? throw new CryptographicException("Its key is not an ECDSA key."))
+            {
+                Retired = TrustFile.Read(Path.Combine(Path.GetDirectoryName(file)!, RetiredFileName)),
+            };
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
@@ -64,11 +75,16 @@ internal sealed class CertificateAuthority : IDisposable
     }
 
     /// <summary>Whether this authority signed the certificate, which may have expired.</summary>
-    public bool HasIssued(X509Certificate2 certificate)
+    public bool HasIssued(X509Certificate2 certificate) => AnyHasIssued([_root], certificate);
+
+    /// <summary>Whether an earlier authority of this ensemble signed the certificate.</summary>
+    public bool HasReplacedIssuerOf(X509Certificate2 certificate) => Retired.Count > 0 && AnyHasIssued(Retired, certificate);
+
+    public static bool AnyHasIssued(X509Certificate2Collection roots, X509Certificate2 certificate)
     {
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(_root);
+        chain.ChainPolicy.CustomTrustStore.AddRange(roots);
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
@@ -78,11 +94,20 @@ internal sealed class CertificateAuthority : IDisposable
     /// <summary>Returns a certificate and its private key. If no hosts are given, it is valid only as a client certificate.</summary>
     public string Issue(string subject, params IReadOnlyCollection<string> hosts) => Issue(new X500DistinguishedName(subject), hosts);
 
-    public string Issue(X500DistinguishedName subject, IReadOnlyCollection<string> hosts)
+    public string Issue(X500DistinguishedName subject, IReadOnlyCollection<string> hosts) => Issue(subject, hosts, ClientUse);
+
+    /// <summary>Returns a certificate that can only download snapshots, and its private key.</summary>
+    public string IssueForBackups(X500DistinguishedName subject) => Issue(subject, [], BackupCertificate.Usage);
+
+    /// <summary>Returns a certificate with the same names and purpose, and its new private key.</summary>
+    public string Reissue(X509Certificate2 old) =>
+        BackupCertificate.Is(old) ? IssueForBackups(old.SubjectName) : Issue(old.SubjectName, CertificateFile.HostsOf(old));
+
+    private string Issue(X500DistinguishedName subject, IReadOnlyCollection<string> hosts, string use)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
-        OidCollection uses = [new Oid(ClientUse)];
+        OidCollection uses = [new Oid(use)];
         if (hosts.Count > 0)
         {
             uses.Add(new Oid(ServerUse));

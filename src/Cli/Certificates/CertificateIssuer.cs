@@ -36,7 +36,7 @@ internal static class CertificateIssuer
 
     public static KnownCertificate ReplaceUnrecorded(string file, string pem)
     {
-        PrivateFile.Replace(file, pem);
+        KeyFile.Replace(file, pem);
         return KnownCertificate.OfPem(pem);
     }
 
@@ -46,6 +46,6 @@ internal static class CertificateIssuer
             return false;
 
         using X509Certificate2 certificate = CertificateFile.Read(file);
-        return !authority.HasIssued(certificate);
+        return !authority.HasIssued(certificate) && !authority.HasReplacedIssuerOf(certificate);
     }
 }

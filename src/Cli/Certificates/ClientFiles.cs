@@ -61,6 +61,8 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
 
     public void Write()
     {
+        // The user may be the one who puts the key here.
+        KeyFile.Ignore(certificate);
         foreach ((string file, string text) in _changed)
             PrivateFile.Replace(file, text);
     }

@@ -54,9 +54,31 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
         : [];
 
     /// <summary>The file with the root that issues the certificates of the members and the administrator.</summary>
-    private string RootFile => Path.Combine(directory, "ca.pem");
+    public string RootFile => Path.Combine(directory, "ca.pem");
 
-    private string ClientAuthorityFile => Path.Combine(authority, "clients.pem");
+    public string Location => directory;
+
+    public string ClientAuthorityFile => Path.Combine(authority, "clients.pem");
+
+    public string MemberAuthorityFile => Path.Combine(authority, "members.pem");
+
+    /// <summary>The roots of the authorities that were replaced, without their keys.</summary>
+    public string RetiredRootsFile => Path.Combine(authority, CertificateAuthority.RetiredFileName);
+
+    public string ReplacementDirectory => Path.Combine(authority, "replacement");
+
+    /// <summary>The folders that are handed to applications, people and backup jobs.</summary>
+    public IEnumerable<string> ClientDirectories =>
+        [.. Subdirectories("apps"), .. Subdirectories("people"), .. Subdirectories("backup"), Path.Combine(directory, "app")];
+
+    public IEnumerable<string> BackupNames => Subdirectories("backup").Select(static path => Path.GetFileName(path));
+
+    /// <summary>The settings with which a client reaches the AdminServers, without credentials.</summary>
+    public ConnectionContext AdminServers => Servers with { Admin = settings.Admin };
+
+    public EnsembleFolder With(ConnectionContext other) => new(other, directory, authority);
+
+    public string BackupFile(string name) => Path.Combine(directory, "backup", name, $"{name}.pem");
 
     public string MemberFile(string name) => Path.Combine(directory, name, "member.pem");
 
@@ -82,7 +104,7 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
     /// <summary>Loads the authority of the members and the administrator. It needs no server, because their certificates may have expired.</summary>
     public CertificateAuthority OpenMemberAuthority()
     {
-        string file = RequireAuthority(Path.Combine(authority, "members.pem"));
+        string file = RequireAuthority(MemberAuthorityFile);
         return ShareRoot(file, RootFile)
             ? CertificateAuthority.Load(file)
             : throw CliException.Usage($"{file} belongs to another ensemble than {RootFile}. Nothing was changed.");
@@ -112,6 +134,9 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
             temporary.Delete(recursive: true);
         }
     }
+
+    private string[] Subdirectories(string name) =>
+        Path.Combine(directory, name) is var parent && Directory.Exists(parent) ? [.. Directory.GetDirectories(parent).Order(StringComparer.Ordinal)] : [];
 
     private static bool ShareRoot(string left, string right) => CertificateFile.ReadAll(left).Intersect(CertificateFile.ReadAll(right)).Any();
 

@@ -10,6 +10,7 @@ internal enum HolderRole
     ReadOnly,
     Full,
     Other,
+    Backup,
 }
 
 /// <summary>The holder of a series of certificates with one subject.</summary>
@@ -35,10 +36,13 @@ internal sealed class Holders(EnsembleFolder folder, Roster roster)
         .. from person in roster.People
            let file = person.IsIssued ? folder.PersonFile(person.Name) : null
            select new Holder(person.Name, person.IsFull ? HolderRole.Full : HolderRole.ReadOnly, person.Identity, file),
+        .. folder.BackupNames.Select(name => BackupAccess.HolderOf(folder, name)),
     ];
 
-    public Holder Named(string name) => All.FirstOrDefault(holder => holder.Name == name) ?? Of(Identity.OfName(name));
+    public Holder Named(string name) => All.FirstOrDefault(holder => holder.Name == name)
+        ?? BackupAccess.FindByName(folder, name) ?? Of(Identity.OfName(name));
 
     public Holder Of(string identity) => All.FirstOrDefault(holder => holder.Identity == identity)
+        ?? BackupAccess.FindByIdentity(folder, identity)
         ?? new(Identity.SubjectOf(identity), Identity.IsMember(identity) ? HolderRole.Member : HolderRole.Other, identity, null);
 }

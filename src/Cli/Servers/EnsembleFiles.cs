@@ -21,8 +21,8 @@ internal static class EnsembleFiles
     /// <returns>When the certificates expire.</returns>
     public static DateTimeOffset Write(EnsemblePlan plan, string directory)
     {
-        using var members = new CertificateAuthority("Coordination members");
-        using var clients = new CertificateAuthority("Coordination clients");
+        using var members = new CertificateAuthority(CertificateAuthority.MembersName);
+        using var clients = new CertificateAuthority(CertificateAuthority.ClientsName);
         Dictionary<string, string> files = Compose(plan, directory, members, clients);
         string[] entries = [.. files.Keys.Select(name => Path.Combine(directory, name.Split('/')[0])).Distinct(StringComparer.Ordinal)];
         if ((File.Exists(directory) ? directory : Array.Find(entries, Path.Exists)) is { } existing)
@@ -48,6 +48,8 @@ internal static class EnsembleFiles
             throw new CliException(ExitCodes.DiskFailed, $"Cannot write the ensemble's files. {e.Message}", e);
         }
 
+        // The directory may be a project with a .gitignore of its own.
+        KeyFile.Ignore(Path.Combine(directory, "admin.pem"));
         return members.CertificateExpiry;
     }
 
@@ -60,8 +62,10 @@ internal static class EnsembleFiles
                 new() { Server = plan.ConnectionString, Admin = plan.AdminUrls, TlsCa = "ca.pem", TlsCert = "admin.pem" }),
             ["ca.pem"] = members.RootPem,
             ["admin.pem"] = members.Issue(Administrator),
+            ["authority/.gitignore"] = KeyFile.Patterns("members.pem", "clients.pem"),
             ["authority/members.pem"] = members.SecretPem,
             ["authority/clients.pem"] = clients.SecretPem,
+            ["app/.gitignore"] = KeyFile.Patterns("app.pem"),
             ["app/ca.pem"] = members.RootPem,
             ["app/app.pem"] = clients.Issue("CN=app"),
             [ApplicationSettings] = SettingsOf(plan, Path.Combine(directory, "app")),
@@ -69,6 +73,7 @@ internal static class EnsembleFiles
         string secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n";
         foreach (PlannedMember member in plan.Members)
         {
+            files[$"{member.Folder}/.gitignore"] = KeyFile.Patterns("member.pem", "secret", "data");
             files[$"{member.Folder}/zoo.cfg"] = ConfigurationOf(member, plan);
             files[$"{member.Folder}/member.pem"] = members.Issue($"CN={member.Folder}", EnsemblePlan.NamesOf(member.Host));
             files[$"{member.Folder}/members-ca.pem"] = members.RootPem;
@@ -124,6 +129,7 @@ internal static class EnsembleFiles
             enforce.auth.enabled=true
             enforce.auth.schemes=x509
             X509AuthenticationProvider.superUser={Administrator}
+            coordination.superUserTrustStore={keys}/members-ca.pem
             coordination.ensembleSecretFile={keys}/secret
             4lw.commands.whitelist=srvr,ruok,mntr,conf
 

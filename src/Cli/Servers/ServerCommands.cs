@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Authorities;
 using Coordination.Server.Commands;
 
 namespace Coordination.Cli.Servers;
@@ -9,6 +10,9 @@ internal static class ServerCommands
     [
         new ServeCommand(),
         new InitCommand(),
+        new CommandGroup(
+            "authority", "Replace the certificate authorities without downtime.",
+            new StartCommand(), new IssueCommand(), new SwitchCommand(), new FinishCommand(), new AuthorityStatusCommand()),
         new DataFileCommand(
             "verify", "Check a data directory, a log or a snapshot for damage.", VerifyCommand.Run,
             "coordination verify /var/lib/coordination", "coordination verify data --log-dir /mnt/log --json"),

@@ -37,6 +37,12 @@ internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
         + "one or transfer leadership through the AdminServer. Set coordination.adminUsers=super. See docs/server/admin-server.md")]
     private static partial void LogAdminUsersNotSet(ILogger logger);
 
+    public void UntrustedClosed(string subject, string address)
+    {
+        string quoted = RuntimeLog.Quote(subject);
+        LogUntrustedClosed(logger, quoted, address);
+    }
+
     [LoggerMessage(880, LogLevel.Information, "The AdminServer is listening on {Scheme}://{Endpoint}")]
     private static partial void LogAdminServerStarted(ILogger logger, string scheme, IPEndPoint endpoint);
 
@@ -56,4 +62,7 @@ internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
 
     [LoggerMessage(885, LogLevel.Error, "An HTTP request failed unexpectedly")]
     private static partial void LogHttpRequestFailed(ILogger logger, Exception exception);
+
+    [LoggerMessage(886, LogLevel.Information, "Closed the connection with {Subject} at {Address}, because its authority is no longer trusted")]
+    private static partial void LogUntrustedClosed(ILogger logger, string subject, string address);
 }

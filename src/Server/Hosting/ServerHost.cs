@@ -44,7 +44,7 @@ internal sealed class ServerHost : IAsyncDisposable
         StorageOptions storage = ComponentOptions.Storage(options) with { History = ComponentOptions.History(options, clock, _log) };
         ExpectedData.Require(disk, storage, options);
         EnsembleResolver.Apply(options, disk, _log.Configuration);
-        TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, environment.Time) : null;
+        TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls.WithSuperUserOf(options.Security), _log, environment.Time) : null;
         _member = Member.Open(options, disk, storage, _log, environment with { StatusChanged = problems.OnStatusChanged + environment.StatusChanged });
         _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options);
 

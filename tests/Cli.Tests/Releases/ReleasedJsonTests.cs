@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Coordination.Cli.Tests.Applications;
+using Coordination.Cli.Tests.Authorities;
 using Coordination.Cli.Tests.Recipes;
 using Coordination.Server;
 using Coordination.Server.Tests.Releases;
@@ -39,6 +40,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunDataCommandsAsync();
         await RunEnsembleCommandsAsync();
         await RunApplicationCommandsAsync();
+        await RunAuthorityCommandsAsync();
 
         // The 'lock' command is exempt, because it prints only the output of the program that it runs.
         string[] uncovered = [.. Commands(_tree.Root).OfType<CliCommand>().Except(_covered).Select(Help.FullName).Except(["coordination lock"])];
@@ -138,6 +140,16 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         ];
         foreach (string command in commands)
             Record(command, await server.SucceedAsync($"{command} --json"));
+    }
+
+    private async Task RunAuthorityCommandsAsync()
+    {
+        await using ReloadingServer server = await ReloadingServer.StartAsync();
+        Record("authority start", await server.StepAsync("authority start --json"));
+        foreach (string command in (string[])["authority issue", "authority status"])
+            Record(command, await server.Secured.SucceedAsync($"{command} --json"));
+        foreach (string command in (string[])["authority switch", "authority finish"])
+            Record(command, await server.StepAsync($"{command} --force --json"));
     }
 
     private static void Configure(CoordinationServerOptions options)

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Cli.Certificates;
 using Coordination.Server.Configuration;
 using Microsoft.Extensions.Configuration;
 
@@ -21,6 +22,7 @@ public sealed class InitTests
                 Path.Combine(directory, $"member-{id}", "zoo.cfg"), [], new Dictionary<string, string>());
             Assert.Empty(read.Warnings);
             Assert.True(read.Options.Security.InheritAcls);
+            Assert.EndsWith($"member-{id}/members-ca.pem", read.Options.Security.SuperUserTrustStore, StringComparison.Ordinal);
             Assert.Equal(["super"], read.Options.Admin.Users);
             Assert.Equal((id, 2280 + id, false), (read.Options.Ensemble.MyId, read.Options.Tls.Port, read.Options.PlainPort));
         }
@@ -63,6 +65,19 @@ public sealed class InitTests
         IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection([new(key, "localhost:2181")])
             .AddJsonFile(tool.Directory.Combine("ensemble/app/appsettings.json")).Build();
         Assert.Equal("a:2281,b:2281,c:2281", configuration[key]);
+    }
+
+    [Fact]
+    public async Task An_existing_gitignore_keeps_its_rules_and_gains_only_the_keys()
+    {
+        await using var tool = new TestTool();
+        PrivateFile.Write(tool.Directory.Combine(".gitignore"), "bin/");
+
+        await tool.SucceedAsync("init", ".");
+        KeyFile.Replace(tool.Directory.Combine("admin.pem"), "");
+        KeyFile.Replace(tool.Directory.Combine("a[1].pem"), "");
+
+        Assert.Equal("bin/\n/admin.pem*\n/a\\[1].pem*\n", CertificateFile.ReadText(tool.Directory.Combine(".gitignore")));
     }
 
     [Fact]

@@ -42,6 +42,9 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         return await (settings.HasChroot ? WithoutChroot(settings) : this).ConnectAsync(null, cancellationToken);
     }
 
+    /// <summary>Creates a connection that uses only these settings. The caller disposes it.</summary>
+    public Connection With(ConnectionContext settings) => new(request, terminal, output) { _settings = settings, _withSecrets = settings };
+
     /// <summary>Returns new client options with the servers, TLS and credentials. It may prompt for the password, once.</summary>
     public async Task<CoordinationOptions> CreateOptionsAsync(CancellationToken cancellationToken) =>
         ClientSettings.ToOptions(await GetSecretsAsync(cancellationToken));
@@ -202,7 +205,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     private Connection WithoutChroot(ConnectionContext secrets)
     {
         ConnectionContext settings = secrets with { Server = secrets.Hosts };
-        return _withoutChroot ??= new(request, terminal, output) { _settings = settings, _withSecrets = settings };
+        return _withoutChroot ??= With(settings);
     }
 
     /// <summary>

@@ -33,7 +33,8 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
     public Denial? Check(Credentials credentials, string command)
     {
         // The messages match Apache's. Never quote the Authorization header in a message or log, because it can contain a password.
-        Denial? denial = string.IsNullOrWhiteSpace(credentials.Header) ? new(401, "Auth info is missing for the command")
+        Denial? denial = credentials.IsForBackups ? CheckBackup(command)
+            : string.IsNullOrWhiteSpace(credentials.Header) ? new(401, "Auth info is missing for the command")
             : Authenticate(credentials) is not { } identities ? new(401, "Not authenticated")
             : IsAuthorized(identities) ? null : new(403, "Not authorized");
         if (denial is null)
@@ -42,6 +43,9 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
             log.CommandDenied(command, credentials.Address, denial.Message);
         return denial;
     }
+
+    /// <summary>Ignores the caller's other credentials, because they may come from a snapshot.</summary>
+    private static Denial? CheckBackup(string command) => command == "snapshot" ? null : new(403, "A backup certificate can only take snapshots");
 
     private Identities? Authenticate(Credentials credentials)
     {
@@ -77,8 +81,16 @@ internal sealed record Denial(int Status, string Message);
 /// <param name="Subject">The subject of the verified client certificate, if there is one.</param>
 internal readonly record struct Credentials(string? Header, IPAddress Address, string? Subject)
 {
+    public bool IsForBackups { get; private init; }
+
+    public static bool HasBackupCertificate(HttpContext context) =>
+        context.Features.Get<ClientCertificateFeature>() is { } client && BackupCertificate.Is(client.Certificate);
+
     public static Credentials Of(HttpContext context) =>
-        new(context.Request.Headers.Authorization.FirstOrDefault(), context.Connection.RemoteIpAddress ?? IPAddress.None, SubjectOf(context));
+        new(context.Request.Headers.Authorization.FirstOrDefault(), context.Connection.RemoteIpAddress ?? IPAddress.None, SubjectOf(context))
+        {
+            IsForBackups = HasBackupCertificate(context),
+        };
 
     /// <summary>Replaces the record's generated method, which would print the password.</summary>
     public override string ToString() => nameof(Credentials);

@@ -42,11 +42,12 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
 internal sealed record CommandCall(
     CommandContext Server, ServerStatus Status, SystemStatistics? Disk, IQueryCollection Query, ClientTraffic? Traffic = null);
 
-/// <summary>The commands of Apache ZooKeeper 3.9's AdminServer, with the same JSON fields, plus leadership transfer.</summary>
+/// <summary>The commands of Apache ZooKeeper 3.9's AdminServer, with the same JSON fields, plus this server's own commands.</summary>
 internal static class AdminCommands
 {
     public static IReadOnlyList<AdminCommand> All { get; } =
     [
+        new(["close_untrusted"], TrustCommands.CloseUntrusted) { IsProtected = true, Method = "POST", NeedsQuorum = false },
         new(["configuration", "conf", "config"], static call => Configuration(call.Server)),
         new(["connection_stat_reset", "crst"], ResetConnections) { IsProtected = true, RunsOnLoop = true },
         new(["connections", "cons"], static call => AdminListings.Connections(call, brief: false)) { RunsOnLoop = true },
@@ -78,6 +79,7 @@ internal static class AdminCommands
         },
         new(["system_properties", "sysp"], SystemProperties) { NeedsQuorum = false },
         new([TransferCommand.Name], null) { IsProtected = true, Method = "POST" },
+        new(["trust"], TrustCommands.Report) { IsProtected = true, RunsOnLoop = true, NeedsQuorum = false },
         new(["voting_view"], AdminEnsembleCommands.VotingView) { RunsOnLoop = true },
         new(["watch_summary", "wchs"], AdminListings.WatchSummary) { RunsOnLoop = true },
         new(["watches", "wchc"], AdminListings.WatchesBySession) { RunsOnLoop = true, ListsPaths = true },

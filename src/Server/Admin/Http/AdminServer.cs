@@ -81,7 +81,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             if (command.NeedsQuorum && !status.IsServing)
                 await JsonReply.SendErrorAsync(context, 200, command.Name, "This ZooKeeper instance is not currently serving requests");
-            else if (NeedsAuthorization(command) && await OnLoopAsync(context, Authorization(context, command)) is { } denial)
+            else if (NeedsAuthorization(context, command) && await OnLoopAsync(context, Authorization(context, command)) is { } denial)
                 await JsonReply.SendErrorAsync(context, denial.Status, command.Name, denial.Message);
             else
                 await ExecuteAsync(context, command, status);
@@ -95,7 +95,8 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
         }
     }
 
-    private bool NeedsAuthorization(AdminCommand command) => command.IsProtected || (command.ListsPaths && server.Options.Security.InheritAcls);
+    private bool NeedsAuthorization(HttpContext context, AdminCommand command) =>
+        command.IsProtected || (command.ListsPaths && server.Options.Security.InheritAcls) || Credentials.HasBackupCertificate(context);
 
     /// <summary>
     /// Returns a delegate that authorizes the caller on the event loop. It uses a copy of the credentials, because the HTTP request may

@@ -27,7 +27,8 @@ internal sealed class HttpEndpoints
         _log = log.Admin;
         server.Statistics.Namespaces = new NamespaceTraffic();
         if (admin.UsesTls)
-            _certificates = new TlsCertificates(server.Options.QuorumTls.ForHttps(admin.RequireClientCertificate), log, time);
+            _certificates = new TlsCertificates(
+                server.Options.QuorumTls.ForHttps(admin.RequireClientCertificate).WithSuperUserOf(server.Options.Security), log, time);
         if (admin.IsOn)
         {
             if (admin.Users.Count == 0)

@@ -59,7 +59,7 @@ internal sealed class HttpsConnections(
     private async Task ServeTlsAsync(ConnectionContext connection, ConnectionDelegate next, CancellationToken handshakeLimit)
     {
         await using SslStream tls = new(new PipeStream(connection.Transport));
-        await tls.AuthenticateAsServerAsync(certificates.Current.CreateHandshake(), handshakeLimit);
+        await tls.AuthenticateAsServerAsync(certificates.CreateHandshake(connection.RemoteEndPoint, connection.Abort), handshakeLimit);
         if (tls.RemoteCertificate is not X509Certificate2 certificate)
         {
             await ServeDecryptedAsync(connection, tls, next);

@@ -28,6 +28,12 @@ public sealed class ServerSecurityOptions
     public string? SuperSubject { get; set; }
 
     /// <summary>
+    /// A PEM file with the only authorities that may issue a certificate for <see cref="SuperSubject"/>
+    /// (<c>coordination.superUserTrustStore</c>). If null, every trusted authority may.
+    /// </summary>
+    public string? SuperUserTrustStore { get; set; }
+
+    /// <summary>
     /// Whether ACLs can use the <c>sasl</c> scheme (<c>authProvider.1</c>). Adding <see cref="SaslUsers"/> also enables the scheme.
     /// </summary>
     public bool SaslEnabled { get; set; }

@@ -145,14 +145,35 @@ public sealed class ServerTlsOptions
     /// <summary>Whether outgoing connections also use these options. If so, trusted certificates are always required.</summary>
     internal bool ValidatesServers { get; set; }
 
+    /// <summary>Whether the port also accepts the certificates that can only download snapshots.</summary>
+    internal bool AdmitsBackups { get; private set; }
+
+    /// <summary>The subject that only the authorities in <see cref="SuperUserTrustStore"/> may issue, or null.</summary>
+    internal string? SuperSubject { get; private set; }
+
+    internal CertificateStoreFile SuperUserTrustStore { get; private set; } = new();
+
     internal bool HasSupportedProtocols => Protocols is SslProtocols.Tls12 or SslProtocols.Tls13 or (SslProtocols.Tls12 | SslProtocols.Tls13);
 
-    /// <summary>Returns a copy of these options for another port, with the same certificates but its own client certificate mode.</summary>
+    /// <summary>Returns a copy of these options for the AdminServer, with the same certificates but its own client certificate mode.</summary>
     internal ServerTlsOptions ForListener(ClientCertificates clientCertificates)
     {
         var copy = (ServerTlsOptions)MemberwiseClone();
         copy.ClientCertificates = clientCertificates;
         copy.ValidatesServers = false;
+        copy.AdmitsBackups = true;
+        return copy;
+    }
+
+    /// <summary>Returns these options with the restriction of the superuser's authority, if there is one.</summary>
+    internal ServerTlsOptions WithSuperUserOf(ServerSecurityOptions security)
+    {
+        if (security.SuperUserTrustStore is null)
+            return this;
+
+        var copy = (ServerTlsOptions)MemberwiseClone();
+        copy.SuperSubject = security.SuperSubject;
+        copy.SuperUserTrustStore = new() { Location = security.SuperUserTrustStore, Type = "PEM" };
         return copy;
     }
 

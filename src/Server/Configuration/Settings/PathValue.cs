@@ -13,7 +13,7 @@ internal static partial class PathValue
 {
     public static bool IsPath(ServerSetting setting) =>
         setting.Key is "dataDir" or "dataLogDir" or "dynamicConfigFile" or "java.security.auth.login.config" or "java.security.krb5.conf"
-            or "coordination.ensembleSecretFile"
+            or "coordination.ensembleSecretFile" or "coordination.superUserTrustStore"
         || setting.Key.EndsWith(".location", StringComparison.Ordinal)
         || setting.Key.EndsWith(".keyPath", StringComparison.Ordinal)
         || setting.Key.EndsWith(".passwordPath", StringComparison.Ordinal);

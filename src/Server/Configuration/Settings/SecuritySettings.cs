@@ -51,6 +51,9 @@ internal static class SecuritySettings
             "The `digest` superuser, as `user:hash`. A superuser bypasses all ACLs."),
         Setting.Optional("X509AuthenticationProvider.superUser", o => o.Security.SuperSubject, (o, v) => o.Security.SuperSubject = v,
             "The certificate subject of the `x509` superuser, in RFC 2253 format."),
+        Setting.Optional("coordination.superUserTrustStore", o => o.Security.SuperUserTrustStore, (o, v) => o.Security.SuperUserTrustStore = v,
+            "A PEM file with the only authorities that may issue the `x509` superuser's certificate. Set it on every member.")
+            with { Default = "every trusted authority" },
         Setting.Switch("enforce.auth.enabled", o => o.Security.EnforceAuthentication, (o, v) => o.Security.EnforceAuthentication = v,
             "Whether clients must authenticate before any other request."),
         new()

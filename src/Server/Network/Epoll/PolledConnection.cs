@@ -138,6 +138,13 @@ internal class PolledConnection(
     /// <inheritdoc/>
     public override void Abort() => End(TcpSocket.Reset);
 
+    /// <summary>Ends the connection so that its owner's next read reports the end.</summary>
+    public void Shutdown()
+    {
+        if (!IsClosed)
+            TcpSocket.EndBothSides(descriptor);
+    }
+
     /// <summary>Reads the socket once, and appends to <see cref="ClientConnection.Received"/>.</summary>
     /// <param name="capacity">The number of bytes that were requested from the socket.</param>
     /// <returns>The result of <see cref="TcpSocket.Receive"/>.</returns>

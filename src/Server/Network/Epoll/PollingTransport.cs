@@ -99,6 +99,8 @@ internal sealed class PollingTransport : ITransport
             PolledConnection connection = tls is null
                 ? new PolledConnection(descriptor, remote, _events, _lingering, _forget, released)
                 : new PolledTlsConnection(descriptor, remote, _events, _lingering, _forget, released, tls, secured.Certificate);
+            if (tls is not null)
+                TlsConnection.Transfer(tls, ShutdownOf(connection));
             if (_isStopped)
                 connection.Abort();
             else if (TryWatch(descriptor, connection))
@@ -131,6 +133,9 @@ internal sealed class PollingTransport : ITransport
         CloseListeners();
         return ValueTask.CompletedTask;
     }
+
+    // A separate method, so that the delegate does not keep the handshake's objects alive.
+    private Action ShutdownOf(PolledConnection connection) => () => _thread.Run(connection.Shutdown);
 
     private void CloseListeners()
     {

@@ -11,6 +11,7 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
 
     private const string Secret = "coordination.ensembleSecretFile";
     private const string Memory = "coordination.memoryLimitInKb";
+    private const string SuperUserTrust = "coordination.superUserTrustStore";
     private const string None = "none";
     private const string AccessVaries = "A client's permissions depend on the member that handles its request";
     private const string TimeoutVaries = "A session's timeout can change when it moves to another member";
@@ -33,6 +34,7 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
         ("skipACL", AccessVaries),
         ("coordination.inheritAcls", AccessVaries),
         ("coordination.ignoreRevocations", AccessVaries),
+        (SuperUserTrust, AccessVaries),
     ];
 
     public long Server => server;
@@ -53,6 +55,7 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
         {
             Secret => secretProof is null ? None : Convert.ToHexString(SHA256.HashData(secretProof), 0, sizeof(long)),
             Memory => options.EffectiveMemoryLimit.ToString(CultureInfo.InvariantCulture),
+            SuperUserTrust => options.Security.SuperUserTrustStore is null ? "missing" : "set",
             "minSessionTimeout" => options.EffectiveMinSessionTimeout.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture),
             "maxSessionTimeout" => options.EffectiveMaxSessionTimeout.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture),
             _ => ServerSettings.Find(key)!.Show(options),

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
 
@@ -21,13 +22,13 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
     public Task WatchCertificatesAsync(CancellationToken cancellationToken) => certificates.WatchAsync(cancellationToken);
 
     /// <summary>Runs the handshake of an incoming connection. The peer's id is not known yet, so any member's host is acceptable.</summary>
-    public Task<PeerStream> AcceptAsync(Stream network, IPEndPoint remote, CancellationToken cancellationToken)
+    public Task<PeerStream> AcceptAsync(NetworkStream network, IPEndPoint remote, CancellationToken cancellationToken)
     {
-        TlsMaterial material = certificates.Current;
+        (TlsMaterial material, TlsConnection connection) = certificates.Begin(remote, () => network.Socket.Shutdown(SocketShutdown.Both));
         Validator validator = new(material, options.ClientCertificates == ClientCertificates.Need, CheckName);
         SslServerAuthenticationOptions handshake = material.CreateHandshake();
         if (handshake.ClientCertificateRequired)
-            handshake.RemoteCertificateValidationCallback = validator.Validate;
+            handshake.RemoteCertificateValidationCallback = connection.Observe(material, validator.Validate);
         return HandshakeAsync(network, remote, validator, tls => tls.AuthenticateAsServerAsync(handshake, cancellationToken));
 
         string? CheckName(X509Certificate2 certificate) => !options.VerifyHostNames || !options.VerifyIncomingHostNames
@@ -36,12 +37,12 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
                 : $"{Describe(certificate)} contains neither a host from the member list nor the peer's address. {NameAdvice}";
     }
 
-    public Task<PeerStream> ConnectAsync(Stream network, IPEndPoint remote, long server, CancellationToken cancellationToken)
+    public Task<PeerStream> ConnectAsync(NetworkStream network, IPEndPoint remote, long server, CancellationToken cancellationToken)
     {
-        TlsMaterial material = certificates.Current;
+        (TlsMaterial material, TlsConnection connection) = certificates.Begin(remote, () => network.Socket.Shutdown(SocketShutdown.Both));
         Validator validator = new(material, isRequired: true, CheckName);
         string serverName = _names.HostsOf(server).FirstOrDefault(static host => Uri.CheckHostName(host) == UriHostNameType.Dns) ?? "";
-        SslClientAuthenticationOptions handshake = material.CreateOutgoingHandshake(serverName, validator.Validate);
+        SslClientAuthenticationOptions handshake = material.CreateOutgoingHandshake(serverName, connection.Observe(material, validator.Validate));
         return HandshakeAsync(network, remote, validator, tls => tls.AuthenticateAsClientAsync(handshake, cancellationToken));
 
         string? CheckName(X509Certificate2 certificate) => CheckServerId(certificate, server)

@@ -16,6 +16,7 @@ internal sealed class CertificateCheck
     {
         Material = material;
         using X509Chain chain = Build(usage: null);
+        Authority = material.AuthorityOf(chain);
         X509Certificate2[] path = [material.Certificate, .. chain.ChainElements.Skip(1).Select(element => NewestCopy(element.Certificate))];
         _start = path.Select(static one => (one.Subject, Time: new DateTimeOffset(one.NotBefore.ToUniversalTime()))).MaxBy(static one => one.Time);
         _end = path.Select(static one => (one.Subject, Time: new DateTimeOffset(one.NotAfter.ToUniversalTime()))).MinBy(static one => one.Time);
@@ -31,6 +32,9 @@ internal sealed class CertificateCheck
     }
 
     public TlsMaterial Material { get; }
+
+    /// <summary>The key of the certificate's authority, or null if the trust store does not contain it.</summary>
+    public string? Authority { get; }
 
     /// <summary>The earliest expiry in the chain, including the root if either store contains it.</summary>
     public DateTimeOffset NotAfter => _end.Time;

@@ -128,7 +128,7 @@ internal sealed class ClientTlsHandshake(
             waitingSlot.Dispose();
 
             // The first record is in memory, so this call computes the response before it returns.
-            Task handshake = tls.AuthenticateAsServerAsync(validation.Observe(certificates.Current.CreateHandshake()), limit.Token);
+            Task handshake = tls.AuthenticateAsServerAsync(validation.Observe(certificates.CreateHandshake(network.Socket)), limit.Token);
             ticket.ReleaseProcessor();
             await handshake;
             return !options.ChecksClientAddress || ContainsAddress(tls.RemoteCertificate as X509Certificate2, remote)

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
 using Coordination.Server.Diagnostics;
 
 namespace Coordination.Server.Network;
@@ -59,6 +62,39 @@ internal sealed class TlsCertificates : IAsyncDisposable
 
     /// <summary>The time until the first certificate in the current chain expires, which is negative afterwards.</summary>
     public TimeSpan TimeToExpiry => _current.NotAfter - _calendar.GetUtcNow();
+
+    /// <summary>Returns the certificates for one handshake, and the record of its connection.</summary>
+    public (TlsMaterial Material, TlsConnection Connection) Begin(EndPoint? remote, Action close)
+    {
+        CertificateCheck current = _current;
+        return (current.Material, new TlsConnection(this, current.Authority, remote, close));
+    }
+
+    /// <summary>Creates the options for a client's handshake.</summary>
+    public SslServerAuthenticationOptions CreateHandshake(Socket socket) =>
+        CreateHandshake(socket.RemoteEndPoint, () => socket.Shutdown(SocketShutdown.Both));
+
+    public SslServerAuthenticationOptions CreateHandshake(EndPoint? remote, Action close)
+    {
+        (TlsMaterial material, TlsConnection connection) = Begin(remote, close);
+        SslServerAuthenticationOptions handshake = material.CreateHandshake();
+        if (handshake.ClientCertificateRequired)
+            handshake.RemoteCertificateValidationCallback = connection.Observe(material, handshake.RemoteCertificateValidationCallback);
+        return handshake;
+    }
+
+    /// <summary>Closes the connections whose authority has left the trust store, and returns their number.</summary>
+    public int CloseUntrusted()
+    {
+        TlsConnection[] untrusted = Array.FindAll(TlsConnection.On(this), static connection => connection.IsUntrusted);
+        foreach (TlsConnection connection in untrusted)
+        {
+            connection.Close();
+            _log.Admin.UntrustedClosed(connection.Subject, connection.Address);
+        }
+
+        return untrusted.Length;
+    }
 
     public void BeginWatching() => _watching = WatchAsync(_stopping.Token);
 
@@ -174,7 +210,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
         error = null;
         try
         {
-            return [.. CertificateFiles.Fingerprint(_options.KeyStore), .. CertificateFiles.Fingerprint(_options.TrustStore)];
+            return [.. new[] { _options.KeyStore, _options.TrustStore, _options.SuperUserTrustStore }.SelectMany(CertificateFiles.Fingerprint)];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException
             or NotSupportedException)

@@ -15,6 +15,7 @@ internal sealed class TlsMaterial
     private readonly ServerTlsOptions _options;
     private readonly SslStreamCertificateContext _certificate;
     private readonly X509Certificate2Collection _roots;
+    private readonly string[] _rootKeys;
 
     private TlsMaterial(
         ServerTlsOptions options, SslStreamCertificateContext certificate, X509Certificate2Collection issuers, X509Certificate2Collection roots)
@@ -22,6 +23,7 @@ internal sealed class TlsMaterial
         _options = options;
         _certificate = certificate;
         _roots = roots;
+        _rootKeys = [.. roots.Select(ClientCertificate.KeyOf)];
         Issuers = issuers;
     }
 
@@ -31,6 +33,9 @@ internal sealed class TlsMaterial
     public X509Certificate2Collection Issuers { get; }
 
     public X509Certificate2Collection Roots => _roots;
+
+    /// <summary>The authorities that may issue the superuser's certificate, or null if every trusted one may.</summary>
+    public X509Certificate2Collection? SuperUserRoots { get; private init; }
 
     /// <summary>Loads the certificates that the options name.</summary>
     /// <exception cref="ServerConfigurationException">A file cannot be used.</exception>
@@ -45,7 +50,10 @@ internal sealed class TlsMaterial
         try
         {
             // Build the chain offline, so that a URL in a certificate causes no network request.
-            TlsMaterial material = new(options, SslStreamCertificateContext.Create(own, others, offline: true), others, roots);
+            TlsMaterial material = new(options, SslStreamCertificateContext.Create(own, others, offline: true), others, roots)
+            {
+                SuperUserRoots = options.SuperUserTrustStore.Location is null ? null : CertificateFiles.Load(options.SuperUserTrustStore),
+            };
             material.CreateHandshake();
             return material;
         }
@@ -56,7 +64,17 @@ internal sealed class TlsMaterial
     }
 
     /// <summary>Combines this trust store with the key store of another set.</summary>
-    public TlsMaterial WithCertificateOf(TlsMaterial other) => new(_options, other._certificate, other.Issuers, _roots);
+    public TlsMaterial WithCertificateOf(TlsMaterial other) =>
+        new(_options, other._certificate, other.Issuers, _roots) { SuperUserRoots = SuperUserRoots };
+
+    /// <summary>Returns the key of the first certificate in the trust store that is part of the chain, or null.</summary>
+    public string? AuthorityOf(X509Chain? chain) => _rootKeys.Where((_, index) => Contains(chain, _roots[index])).FirstOrDefault();
+
+    public bool Trusts(string authority) => _rootKeys.Contains(authority, StringComparer.Ordinal);
+
+    /// <summary>ACLs name the superuser's subject too, so another authority's certificate must not get it even as an ordinary identity.</summary>
+    public bool AllowsSubject(string subject, X509Chain? validChain) =>
+        subject != _options.SuperSubject || SuperUserRoots is null || SuperUserRoots.Any(root => Contains(validChain, root));
 
     /// <summary>Creates the options for one incoming handshake.</summary>
     public SslServerAuthenticationOptions CreateHandshake()
@@ -103,9 +121,11 @@ internal sealed class TlsMaterial
         errors = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, static (all, one) => all | one.Status);
         if (_options.ChecksRevocation)
             return false;
-        return errors != X509ChainStatusFlags.NoError && (errors & ~NoRoot) == X509ChainStatusFlags.NoError && chain.ChainElements.Any(
-            element => _roots.Any(root => root.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)));
+        return errors != X509ChainStatusFlags.NoError && (errors & ~NoRoot) == X509ChainStatusFlags.NoError && AuthorityOf(chain) is not null;
     }
+
+    private static bool Contains(X509Chain? chain, X509Certificate2 certificate) =>
+        chain?.ChainElements.Any(element => element.Certificate.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
 
     private static X509Certificate2 LoadOwn(CertificateStoreFile file, X509Certificate2Collection others)
     {
@@ -156,5 +176,15 @@ internal sealed class TlsMaterial
     /// <summary>Validates a client certificate. Once a callback is set, .NET leaves it to the callback to reject a missing one.</summary>
     private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) => certificate is null
         ? _options.ClientCertificates == ClientCertificates.Want
-        : errors == SslPolicyErrors.None;
+        : errors == SslPolicyErrors.None || (_options.AdmitsBackups && IsValidForBackups(certificate, chain));
+
+    private bool IsValidForBackups(X509Certificate certificate, X509Chain? presented)
+    {
+        if (certificate is not X509Certificate2 client || presented is null || !BackupCertificate.Is(client))
+            return false;
+
+        using X509Chain chain = new() { ChainPolicy = Policy(BackupCertificate.Usage) };
+        chain.ChainPolicy.ExtraStore.AddRange(presented.ChainPolicy.ExtraStore);
+        return chain.Build(client);
+    }
 }

@@ -27,8 +27,8 @@ public sealed class AdminSecurityTests : IDisposable
         AdminCommand[] guarded = [.. AdminCommands.All.Where(static command => command.IsProtected)];
         Assert.Equal(
             [
-                "connection_stat_reset", "end_restore_hold", "observer_connection_stat_reset", "restore", "set_trace_mask", "snapshot",
-                "stat_reset", "transfer_leadership",
+                "close_untrusted", "connection_stat_reset", "end_restore_hold", "observer_connection_stat_reset", "restore", "set_trace_mask", "snapshot",
+                "stat_reset", "transfer_leadership", "trust",
             ],
             guarded.Select(static command => command.Name));
 

@@ -27,7 +27,7 @@ public sealed partial class AdminServerFieldsTests
         (string apacheIndex, string coordinationIndex) = await BothAsync("");
         string[] commands = [.. Link().Matches(apacheIndex).Select(static match => match.Value)];
         Assert.Equal(
-            ["end_restore_hold", "restore", "snapshot", "transfer_leadership"],
+            ["close_untrusted", "end_restore_hold", "restore", "snapshot", "transfer_leadership", "trust"],
             Link().Matches(coordinationIndex).Select(static match => match.Value).Except(commands));
         Assert.Equal(26, commands.Length);
 

@@ -1,0 +1,65 @@
+using System.CommandLine;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Cli.Applications;
+using Coordination.Cli.Certificates;
+using Coordination.Cli.Znodes;
+
+namespace Coordination.Cli.Authorities;
+
+internal sealed class SwitchCommand : StepCommand
+{
+    private readonly Option<bool> _force = ZnodeOptions.Flag("--force", "Continue although clients still use an old authority.");
+
+    public SwitchCommand()
+        : base("switch", "Step 3: give the members new certificates, once the clients have theirs.", "coordination authority switch --wait 5m")
+    {
+        Add(_force);
+        AddYesOption();
+    }
+
+    public override string Remarks => "From now on, a client can connect only if it has the new ca.pem. Open connections stay.";
+
+    protected override async Task RunAsync(Invocation call, Replacement replacement, CancellationToken cancellationToken)
+    {
+        EnsembleFolder folder = replacement.Folder;
+        TrustSurvey survey = await RequireNewClientsAsync(call, replacement, call.Get(_force), cancellationToken);
+        (string File, X509Certificate2 Presented)[] pending =
+        [
+            .. from member in survey.Members
+               let presented = member.Ports.Select(static port => TrustFile.Parse(port.Certificate)[0]).FirstOrDefault(replacement.IsOld)
+               where presented is not null && !replacement.IsNew(folder.MemberFile(member.Name))
+               select (folder.MemberFile(member.Name), presented),
+        ];
+        if (pending.Length > 0)
+            await ConfirmUncheckedAsync(call, replacement, survey, cancellationToken);
+
+        using CertificateAuthority authority = folder.OpenMemberAuthority();
+        foreach ((string file, X509Certificate2 presented) in pending)
+            KeyFile.Replace(file, authority.Reissue(presented));
+        await RequireAsync(call, replacement.OldMembers, CopyAdvice(replacement, "member.pem"), cancellationToken);
+        call.Output.Result(
+            new { Members = survey.Members.Select(static member => member.Name) },
+            "Every member presents its new certificate.", "Next, run: coordination authority finish");
+    }
+
+    /// <summary>Names the clients whose connections do not show whether they have the new root.</summary>
+    private static Task ConfirmUncheckedAsync(Invocation call, Replacement replacement, TrustSurvey survey, CancellationToken cancellationToken)
+    {
+        HashSet<string> connected = new(survey.Clients.Select(static group => Identity.OfSubject(group.Subject)), StringComparer.Ordinal);
+        string[] absent =
+        [
+            .. from directory in replacement.Folder.ClientDirectories
+               let file = Path.Combine(directory, $"{Path.GetFileName(directory)}.pem")
+               where replacement.IsNew(file) && !connected.Contains(CertificateFile.TryDescribe(file)!.Identity)
+               select Path.GetFileName(directory),
+        ];
+        if (absent.Length > 0)
+            call.Output.Warning($"Not connected, so not checked: {string.Join(", ", absent)}. Each needs its new folder before it connects again.");
+
+        X509Certificate2[] own = [.. replacement.OldRoots, replacement.MemberRoot, replacement.ClientRoot];
+        IEnumerable<string> outside = TrustSurvey.Describe(survey.Clients.Where(group => !TrustFile.HasKey(own, group.Authority)));
+        return call.ConfirmConsequencesAsync(
+            [.. outside.Select(static client => $"{client} has its certificate from another authority, so the tool cannot tell which roots it trusts.")],
+            $"Do these clients have the new {TrustFile.Servers}?", cancellationToken);
+    }
+}
