@@ -78,7 +78,9 @@ public sealed class ProductionTests : IAsyncDisposable
         {
             await payments.ProgressAsync();
             await _production.FollowAsync("Renew a certificate");
-            await _production.FollowAsync("Revoke the old certificate");
+
+            // The page's command would wait two minutes for the client that keeps the old certificate.
+            await _production.SucceedAsync("cert", "revoke", "orders", "--previous", "--yes", "--grace", "10s");
             await old.SessionChanges.FirstAsync(static change => change.State != SessionState.Connected).Timeout(Hang.Limit);
             await payments.ProgressAsync();
         }
