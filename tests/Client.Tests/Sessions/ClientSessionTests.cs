@@ -30,6 +30,16 @@ public sealed class ClientSessionTests
         new SessionDeadline(TimeSpan.FromSeconds(1)).MarginFor(TimeSpan.FromSeconds(1)));
 
     [Fact]
+    public void A_larger_configured_safety_margin_shortens_the_deadline()
+    {
+        ClientSession session = new(Timeout, TimeSpan.FromSeconds(3));
+        session.BeginHandshake(At(0));
+        session.EndHandshake(Response(1, Timeout), At(0));
+
+        Assert.Equal(At(5), session.Deadline.LostAt);
+    }
+
+    [Fact]
     public void A_new_sessions_deadline_counts_from_when_its_handshake_was_sent()
     {
         Connect(sentAt: At(10), answeredAt: At(12));
@@ -241,6 +251,44 @@ public sealed class ClientSessionTests
 
         Respond(OpCode.Multi, ErrorCode.Ok, 9, sentAt: At(101));
         Assert.Equal(At(101) + Timeout - Margin, _session.Deadline.LostAt);
+    }
+
+    [Fact]
+    public void HoldSession_gets_no_grace_period_while_a_quarter_of_the_timeout_is_left()
+    {
+        Connect(At(0), At(0));
+        _session.PingAnswered(At(4), At(4));
+
+        _session.Hold(true, At(4));
+
+        Assert.Equal(At(0) + Timeout - Margin, _session.Deadline.LostAt);
+    }
+
+    [Fact]
+    public void A_late_response_to_a_write_from_before_HoldSession_does_not_end_the_grace_period()
+    {
+        Connect(At(0), At(0));
+        _session.PingAnswered(At(5), At(5));
+        _session.Hold(true, At(6));
+
+        _session.OnResponse(new InternalRequest<EmptyRecord>(OpCode.SetData, default) { SentAt = At(1) }, new(1, 7, ErrorCode.Ok), At(7));
+
+        Assert.Equal(At(5) + Timeout - Margin, _session.Deadline.LostAt);
+    }
+
+    [Fact]
+    public void A_second_HoldSession_after_an_idle_period_does_not_lose_the_session()
+    {
+        Connect(At(0), At(0));
+        _session.Hold(true, At(0));
+        Respond(OpCode.Multi, ErrorCode.Ok, zxid: 7, sentAt: At(1));
+        _session.Hold(false, At(2));
+        for (int at = 2; at <= 100; at += 2)
+            _session.PingAnswered(At(at), At(at));
+
+        _session.Hold(true, At(100));
+
+        Assert.False(_session.DeadlinePassed(At(101)));
     }
 
     [Fact]

@@ -78,6 +78,22 @@ public sealed class LockHolderTests : IClassFixture<ServerFixture>, IAsyncDispos
         await LoggedAsync(3012, "/locks/a was");
     }
 
+    [Fact]
+    public async Task A_request_for_the_same_path_under_another_chroot_is_not_warned_about()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.AddCoordination(_address + "-other").UseTestClock();
+        using IHost other = builder.Build();
+
+        await other.Services.GetRequiredService<IDistributedLockProvider>().RunAsync(
+            "a", outer => Locks.RunAsync("a", static _ => Task.CompletedTask, outer));
+
+        // The log is written in order, so this warning arrives after any earlier one.
+        await Assert.ThrowsAsync<LockTimeoutException>(() => Locks.RunAsync(
+            "b", outer => Locks.RunAsync("b", TimeSpan.Zero, static _ => Task.CompletedTask, outer)));
+        await LoggedAsync(3012, "/locks/b was");
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]

@@ -84,6 +84,31 @@ public sealed class LocalQueueTests
     }
 
     [Fact]
+    public async Task A_contender_that_joined_after_the_shared_listing_blocks_later_waiters()
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        IDistributedLock mutex = log.Client.CreateLock(Path);
+        IDistributedLockHandle first = await mutex.AcquireAsync();
+        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1, () => mutex.AcquireAsync());
+        await first.DisposeAsync();
+        await DrainAsync(waiters[..^1]);
+        IDistributedLockHandle last = await waiters[^1].WaitAsync(Hang.Limit);
+        Task<IDistributedLockHandle> other = log.Other.CreateLock(Path).AcquireAsync().AsTask();
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 2);
+        Task<IDistributedLockHandle> late = mutex.AcquireAsync().AsTask();
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 3);
+
+        await last.DisposeAsync();
+        IDistributedLockHandle held = await other.WaitAsync(Hang.Limit);
+        await RecipeFixture.UntilAsync(
+            () => Task.FromResult(late.IsCompleted || log.StatReads.Contains(held.HolderPath!.Value.Value, StringComparer.Ordinal)),
+            "the late waiter checks the holder that blocks it");
+
+        Assert.False(late.IsCompleted);
+        await DrainAsync([other, late]);
+    }
+
+    [Fact]
     public async Task Waiters_on_the_same_client_as_the_holder_proceed_when_the_holders_znode_is_deleted()
     {
         await using RequestLog log = await RequestLog.StartAsync();

@@ -32,11 +32,13 @@ public sealed class InheritedAclTests
         Assert.Equal(ErrorCode.NoAuth, client.Exists("/zookeeper").Error);
     }
 
-    [Fact]
-    public void Open_ACL_that_an_Apache_snapshot_stores_under_an_ordinary_id_inherits()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Open_or_empty_ACL_that_a_snapshot_stores_under_an_ordinary_id_inherits(bool isEmpty)
     {
         DataTree tree = new();
-        tree.Acls.Restore(7, [.. Acl.Open]);
+        tree.Acls.Restore(7, isEmpty ? [] : [.. Acl.Open]);
         Assert.True(tree.Restore("/a", new SnapshotZnode { AclId = 7, NameHash = Server.Slabs.SlabHash.Of("a") }, []));
         TestClient client = new ReplicaDriver(Options, new RecoveredState(tree, [], Zxid.Zero)).Connect();
         client.CreateOrFail("/a/b");

@@ -1,6 +1,10 @@
 using Coordination.Protocol;
+using Coordination.Server.Diagnostics;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Clients;
+using Coordination.Server.Threading;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Operations;
 
@@ -37,6 +41,7 @@ public sealed class RevocationListTests
     [Theory]
     [InlineData('A', 64, CreateMode.Persistent)]
     [InlineData('a', 40, CreateMode.Persistent)]
+    [InlineData('a', 65, CreateMode.Persistent)]
     [InlineData('a', 64, CreateMode.Ephemeral)]
     [InlineData('a', 54, CreateMode.PersistentSequential)]
     public void Entry_that_would_not_revoke_a_key_for_good_is_rejected(char digit, int length, CreateMode mode)
@@ -54,5 +59,18 @@ public sealed class RevocationListTests
 
         Assert.Equal(GrowthGuard.RejectionCode, admin.Create("/a").Error);
         Assert.Equal((ErrorCode.Ok, ErrorCode.Ok), (admin.Create(List).Error, admin.Create(Entry).Error));
+    }
+
+    [Fact]
+    public void Stored_revocation_applies_before_the_first_loop_iteration()
+    {
+        ReplicaDriver driver = new(Options);
+        TestClient admin = driver.Connect(certificateSubject: "CN=admin");
+        admin.CreateOrFail(List);
+        admin.CreateOrFail(Entry);
+
+        RevocationGuard guard = new(driver.Replica, new ServerLog(NullLogger.Instance, new MonotonicClock(TimeProvider.System)));
+
+        Assert.True(guard.Rejects(new("CN=app", new string('a', 64)), remote: null));
     }
 }

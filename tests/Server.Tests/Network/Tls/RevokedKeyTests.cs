@@ -102,6 +102,19 @@ public sealed class RevokedKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Revocation_applies_when_the_same_transaction_removes_another_entry()
+    {
+        string other = $"/zookeeper/revoked/{new string('a', 64)}";
+        using RawClient admin = await _fixture.ConnectAsync(_renewed);
+        await admin.CreateAsync("/zookeeper/revoked", []);
+        await admin.CreateAsync(other, []);
+
+        await admin.CallAsync(OpCode.Multi, new MultiRequest([new(OpCode.Delete, other, Version: -1), new(OpCode.Create, Entry, [], Acl.Open)]));
+
+        Assert.False(await _fixture.IsServedAsync(_old));
+    }
+
+    [Fact]
     public async Task Restore_keeps_the_revocations_of_both_the_backup_and_the_replaced_data()
     {
         byte[] before = (await _fixture.Server.Host.SnapshotAsync()).File;
