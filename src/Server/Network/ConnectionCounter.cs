@@ -17,6 +17,8 @@ internal sealed class ConnectionCounter(int perAddress, int total)
     /// </summary>
     public const int MaxExtraHandshakes = 256;
 
+    private const int MaxDelayed = 2048;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Group, int> _groups = [];
     private int _count;
@@ -41,10 +43,7 @@ internal sealed class ConnectionCounter(int perAddress, int total)
         {
             int unidentified = CountOf(new(address)) + CountOf(Group.Handshakes(address));
             isExtra = !IsBelowLimit(unidentified);
-
-            // Extra handshakes must not let one address use up the total limit.
-            int allowance = total > 0 ? Math.Min(MaxExtraHandshakes, (total - _count) / 2) : MaxExtraHandshakes;
-            return Enter(Group.Handshakes(address), fits: IsBelowLimit(unidentified - allowance));
+            return Enter(Group.Handshakes(address), fits: IsBelowLimit(unidentified - Allowance(MaxExtraHandshakes)));
         }
     }
 
@@ -61,6 +60,22 @@ internal sealed class ConnectionCounter(int perAddress, int total)
             return true;
         }
     }
+
+    /// <summary>Stops counting a rejected handshake for its address while its socket stays open. Returns false if too many are open.</summary>
+    public bool TryDelay(IPAddress address)
+    {
+        lock (_gate)
+        {
+            if (CountOf(Group.Delayed) >= Allowance(MaxDelayed))
+                return false;
+
+            Add(Group.Handshakes(address), -1);
+            Add(Group.Delayed, 1);
+            return true;
+        }
+    }
+
+    public void EndDelay() => Leave(Group.Delayed);
 
     public void AbandonHandshake(IPAddress address) => Leave(Group.Handshakes(address));
 
@@ -89,6 +104,9 @@ internal sealed class ConnectionCounter(int perAddress, int total)
         return ConnectionLimit.None;
     }
 
+    /// <summary>Connections beyond an address's limit must not use up the total limit.</summary>
+    private int Allowance(int most) => total > 0 ? Math.Min(most, (total - _count) / 2) : most;
+
     private bool IsBelowLimit(int count) => perAddress <= 0 || count < perAddress;
 
     private int CountOf(Group group) => _groups.GetValueOrDefault(group);
@@ -101,6 +119,8 @@ internal sealed class ConnectionCounter(int perAddress, int total)
 
     private readonly record struct Group(IPAddress Address, string? Subject = null, bool IsInHandshake = false)
     {
+        public static Group Delayed => new(IPAddress.None);
+
         public static Group Handshakes(IPAddress address) => new(address, IsInHandshake: true);
     }
 }

@@ -9,6 +9,7 @@ internal sealed class ConnectionSlot(ConnectionCounter counter, IPAddress addres
 {
     private bool _isInHandshake = usage is not null;
     private bool _isExtra;
+    private bool _isDelayed;
 
     /// <summary>Whether the connection exceeds its address's limit, unless it presents a certificate.</summary>
     public bool IsExtra => _isExtra;
@@ -30,11 +31,16 @@ internal sealed class ConnectionSlot(ConnectionCounter counter, IPAddress addres
         return true;
     }
 
+    /// <inheritdoc cref="ConnectionCounter.TryDelay"/>
+    public bool TryDelay() => _isDelayed = counter.TryDelay(address);
+
     public void Release()
     {
         if (Certificate is not null)
             usage!.Remove(Certificate);
-        if (_isInHandshake)
+        if (_isDelayed)
+            counter.EndDelay();
+        else if (_isInHandshake)
             counter.AbandonHandshake(address);
         else
             counter.Leave(address, Certificate?.Subject);

@@ -10,7 +10,8 @@ namespace Coordination.Server.Network;
 /// <summary>The result of a handshake.</summary>
 /// <param name="Stream">A stream that owns the socket.</param>
 /// <param name="Certificate">A client's verified certificate.</param>
-internal readonly record struct SecuredStream(Stream Stream, ClientCertificate? Certificate = null);
+/// <param name="Network">The stream under a client's TLS session.</param>
+internal readonly record struct SecuredStream(Stream Stream, ClientCertificate? Certificate = null, ClientHelloStream? Network = null);
 
 /// <summary>
 /// The portable transport: .NET sockets with an optional handshake, such as TLS. Handshakes run on the thread pool, and the event loop
@@ -34,6 +35,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
 
     private readonly ConcurrentQueue<Listener> _listeners = new();
     private readonly ShutdownScope _scope = new();
+    private readonly RejectionPace _rejections = new();
 
     /// <summary>Runs the handshake of an accepted socket, with its own timeout. Throws <see cref="IOException"/> on failure.</summary>
     public Func<Socket, IPEndPoint, CancellationToken, Task<SecuredStream>> AcceptHandshake { get; init; } =
@@ -245,22 +247,30 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     /// <summary>Runs the handshake. Returns null if the connection exceeds the limit of its address and identity.</summary>
     private async Task<SecuredStream?> IdentifyAsync(Socket socket, IPEndPoint remote, ConnectionSlot slot)
     {
-        ClientCertificate? certificate = null;
-        if (!slot.IsExtra || await SendsSoonAsync(socket))
+        if (slot.IsExtra && !await SendsSoonAsync(socket))
         {
-            SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
-            certificate = secured.Certificate;
-            if (slot.TryIdentify(certificate))
-                return secured with { Certificate = slot.Certificate ?? certificate };
-
-            socket.Close(0);
-            await secured.Stream.DisposeAsync();
+            events.Refused(remote, ConnectionLimit.PerAddress);
+            return null;
         }
 
-        if (certificate is null)
-            events.Refused(remote, ConnectionLimit.PerAddress);
-        else
+        SecuredStream secured = await AcceptHandshake(socket, remote, _scope.Stopping);
+        if (slot.TryIdentify(secured.Certificate))
+            return secured with { Certificate = slot.Certificate ?? secured.Certificate };
+
+        if (secured.Certificate is { } certificate)
             events.IdentityRefused(remote, certificate);
+        else
+            events.Refused(remote, ConnectionLimit.PerAddress);
+
+        // A delayed connection keeps only its socket, and not the memory of its TLS session.
+        bool isDelayed = secured.Network is not null && _rejections.ShouldDelay(time) && slot.TryDelay();
+        if (isDelayed)
+            secured.Network!.KeepsSocket = true;
+        else
+            socket.Close(0);
+        await secured.Stream.DisposeAsync();
+        if (isDelayed)
+            await Task.Delay(RejectionPace.Period, time, _scope.Stopping);
         return null;
     }
 

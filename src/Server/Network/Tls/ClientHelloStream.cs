@@ -19,6 +19,9 @@ internal sealed class ClientHelloStream(Socket socket) : NetworkStream(socket, o
 
     private ReadOnlyMemory<byte> _unread;
 
+    /// <summary>Whether the socket stays open when the stream is disposed.</summary>
+    public bool KeepsSocket { get; set; }
+
     /// <returns>False if the client disconnected without sending anything, as a port check does.</returns>
     /// <exception cref="IOException">The client disconnected later, or does not use TLS.</exception>
     public async Task<bool> ReadAheadAsync(CancellationToken cancellationToken)
@@ -48,4 +51,6 @@ internal sealed class ClientHelloStream(Socket socket) : NetworkStream(socket, o
         _unread = count < _unread.Length ? _unread[count..] : default;
         return new(count);
     }
+
+    protected override void Dispose(bool disposing) => base.Dispose(disposing && !KeepsSocket);
 }

@@ -49,7 +49,7 @@ internal sealed class ClientTlsHandshake(
         try
         {
             if (await AuthenticateAsync(network, tls, validation, remote, stopping) && TryReadCertificate(tls, validation, remote, out var client))
-                return new SecuredStream(tls, client);
+                return new SecuredStream(tls, client, network);
             throw new IOException("The TLS handshake failed.");
         }
         catch

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
@@ -41,6 +43,32 @@ public sealed class IdentityLimitTests
             },
             static () => "the connection was not rejected");
         Assert.Empty(await beyond.ReadToEndAsync());
+    }
+
+    [Fact]
+    public async Task Frequent_rejections_are_delayed_but_other_subjects_are_not()
+    {
+        await using TlsFixture fixture = await StartAsync();
+        using X509Certificate2 billing = fixture.Authority.Issue("CN=billing");
+        using RawClient open = await fixture.ConnectAsync(billing);
+        for (int i = 0; i < RejectionPace.PromptPerPeriod; i++)
+            Assert.False(await fixture.IsServedAsync(billing));
+
+        using RawClient delayed = await fixture.DialAsync(billing);
+        Task<byte[]> closed = delayed.ReadToEndAsync();
+
+        await Eventually.HoldsAsync(
+            () => fixture.Server.Host.QueryAsync(static server => server.Metrics.Events.Refused > RejectionPace.PromptPerPeriod),
+            static () => "the connection was not rejected");
+        Assert.True(await fixture.IsServedAsync(fixture.Authority.Issue("CN=orders")));
+        Assert.False(closed.IsCompleted);
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                fixture.Server.Time.Advance(RejectionPace.Period);
+                return closed.IsCompleted;
+            },
+            static () => "the connection stays open");
     }
 
     [Theory]
