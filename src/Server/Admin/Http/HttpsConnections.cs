@@ -30,13 +30,14 @@ internal sealed class HttpsConnections(
     {
         IDuplexPipe plain = connection.Transport;
         using CancellationTokenSource limit = new(HandshakeTimeout, time);
+        ClientValidation validation = new();
         try
         {
             ReadResult first = await plain.Input.ReadAsync(limit.Token);
             byte? firstByte = first.Buffer.IsEmpty ? null : first.Buffer.FirstSpan[0];
             plain.Input.AdvanceTo(first.Buffer.Start);
             if (firstByte == HandshakeRecord)
-                await ServeTlsAsync(connection, next, limit.Token);
+                await ServeTlsAsync(connection, next, validation, limit.Token);
             else if (acceptsPlainText)
                 await next(connection);
             else if (firstByte is not null)
@@ -44,7 +45,7 @@ internal sealed class HttpsConnections(
         }
         catch (AuthenticationException e)
         {
-            log.HandshakeFailed(connection.RemoteEndPoint, e.GetBaseException().Message);
+            log.HandshakeFailed(connection.RemoteEndPoint, validation.Rejection ?? e.GetBaseException().Message);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -56,10 +57,10 @@ internal sealed class HttpsConnections(
         }
     }
 
-    private async Task ServeTlsAsync(ConnectionContext connection, ConnectionDelegate next, CancellationToken handshakeLimit)
+    private async Task ServeTlsAsync(ConnectionContext connection, ConnectionDelegate next, ClientValidation validation, CancellationToken handshakeLimit)
     {
         await using SslStream tls = new(new PipeStream(connection.Transport));
-        await tls.AuthenticateAsServerAsync(certificates.CreateHandshake(connection.RemoteEndPoint, connection.Abort), handshakeLimit);
+        await tls.AuthenticateAsServerAsync(validation.Observe(certificates.CreateHandshake(connection.RemoteEndPoint, connection.Abort)), handshakeLimit);
         if (tls.RemoteCertificate is not X509Certificate2 certificate)
         {
             await ServeDecryptedAsync(connection, tls, next);

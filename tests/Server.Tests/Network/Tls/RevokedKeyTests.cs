@@ -69,6 +69,18 @@ public sealed class RevokedKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Admin_server_names_a_rejected_certificate()
+    {
+        using X509Certificate2 expired = _fixture.Authority.Issue("CN=backup", from: -3, until: -1);
+
+        Assert.Empty(await AskAsync(expired, "GET /commands/ruok HTTP/1.0\r\n\r\n", _fixture.Server.Host.Http!.AdminEndpoint));
+
+        await Eventually.HoldsAsync(
+            () => _fixture.Server.Log.Any(static line => line.Contains("\"CN=backup\" expired at", StringComparison.Ordinal)),
+            () => string.Join('\n', _fixture.Server.Log));
+    }
+
+    [Fact]
     public async Task Admin_server_closes_and_refuses_the_keys_connections()
     {
         const string Request = "GET /commands/ruok HTTP/1.0\r\n\r\n";
