@@ -223,6 +223,7 @@ internal sealed class Member : IAsyncDisposable
 
         await _elections.DisposeAsync();
         await Check.DisposeAsync();
+        Certificates?.Keys.Release();
         Store.StopRecording();
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
 
 namespace Coordination.Server.Network;
@@ -46,13 +47,16 @@ internal sealed class TlsCertificates : IAsyncDisposable
         // Take the fingerprint before loading, so that a change between the two steps causes a reload.
         if (options.ReloadCertificates)
             _seen = TryFingerprint(out _);
-        _current = new CertificateCheck(TlsMaterial.Load(options), options);
+        _current = new CertificateCheck(TlsMaterial.Load(options, Keys), options);
         if (FaultOf(_current) is { } reason)
             log.CertificateNotValid(reason);
     }
 
     /// <summary>The certificates for the next handshake.</summary>
     public TlsMaterial Current => _current.Material;
+
+    /// <summary>The keys from the key store. A certificate in the options belongs to the application.</summary>
+    public LoadedKeys Keys { get; } = new();
 
     /// <summary>How members check each other's names, or null for a port that serves clients.</summary>
     public QuorumTlsOptions? Quorum { get; init; }
@@ -120,6 +124,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
         await _stopping.CancelAsync();
         await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
+        Keys.Release();
     }
 
     private void ReloadIfChanged()
@@ -154,7 +159,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
 
     private void Reload()
     {
-        CertificateCheck loaded = new(TlsMaterial.Load(_options), _options);
+        CertificateCheck loaded = new(TlsMaterial.Load(_options, Keys), _options);
         _remindAt = DateTimeOffset.MinValue;
         Choose(loaded, new CertificateCheck(loaded.Material.WithCertificateOf(Current), _options));
     }

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Protocol;
 
 namespace Coordination.Server.Network;
 
@@ -39,10 +40,10 @@ internal sealed class TlsMaterial
 
     /// <summary>Loads the certificates that the options name.</summary>
     /// <exception cref="ServerConfigurationException">A file cannot be used.</exception>
-    public static TlsMaterial Load(ServerTlsOptions options)
+    public static TlsMaterial Load(ServerTlsOptions options, LoadedKeys? keys = null)
     {
         X509Certificate2Collection others = [.. options.Intermediates];
-        X509Certificate2 own = options.Certificate ?? LoadOwn(options.KeyStore, others);
+        X509Certificate2 own = options.Certificate ?? LoadOwn(options.KeyStore, others, keys);
         X509Certificate2Collection roots = [.. options.TrustedRoots];
         if ((options.ClientCertificates != ClientCertificates.None || options.ValidatesServers) && options.TrustStore.Location is not null)
             roots.AddRange(CertificateFiles.Load(options.TrustStore));
@@ -127,9 +128,10 @@ internal sealed class TlsMaterial
     private static bool Contains(X509Chain? chain, X509Certificate2 certificate) =>
         chain?.ChainElements.Any(element => element.Certificate.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
 
-    private static X509Certificate2 LoadOwn(CertificateStoreFile file, X509Certificate2Collection others)
+    private static X509Certificate2 LoadOwn(CertificateStoreFile file, X509Certificate2Collection others, LoadedKeys? keys)
     {
         X509Certificate2Collection all = CertificateFiles.Load(file);
+        keys?.Add(all);
         X509Certificate2 own = all.FirstOrDefault(static certificate => certificate.HasPrivateKey)
             ?? throw new ServerConfigurationException($"Cannot load the certificates in '{file.Location}': none has a private key");
         all.Remove(own);

@@ -1,8 +1,11 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
 using Coordination.Server.Operations;
+using Coordination.Server.Threading;
 using Coordination.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Security;
 
@@ -26,6 +29,21 @@ public sealed class CertificateFileTests : IDisposable
         TestAuthority.WritePem(file, _authority.Issue("CN=a"), password, _authority.Root);
         X509Certificate2Collection all = CertificateFiles.Load(new CertificateStoreFile { Location = file, Password = password });
         Assert.Equal([("CN=a", true), ("CN=Test Root", false)], all.Select(static one => (one.Subject, one.HasPrivateKey)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_port_disposes_the_key_that_it_loaded_but_not_the_applications(bool isFromFile)
+    {
+        using X509Certificate2 own = _authority.Issue("CN=a");
+        ServerTlsOptions options = new() { Certificate = isFromFile ? null : own, KeyStore = { Location = _directory.Combine("a.pem") } };
+        TestAuthority.WritePem(_directory.Combine("a.pem"), own);
+        TlsCertificates certificates = new(options, new ServerLog(NullLogger.Instance, MonotonicClock.Real), TimeProvider.System);
+
+        await certificates.DisposeAsync();
+
+        Assert.Equal(isFromFile, certificates.Current.Certificate.Handle == IntPtr.Zero);
     }
 
     [Fact]
