@@ -7,10 +7,24 @@ namespace Coordination.Cli.Slow.Tests.Production;
 internal sealed class Payments : IAsyncDisposable
 {
     private readonly Task[] _callers;
+    private readonly ProductionApplication?[] _inUse = new ProductionApplication?[8];
+    private volatile ProductionApplication _target;
     private volatile bool _isStopping;
     private int _count;
 
-    public Payments(ProductionApplication application) => _callers = [.. Enumerable.Range(0, 8).Select(id => PayAsync(application, id))];
+    public Payments(ProductionApplication application)
+    {
+        _target = application;
+        _callers = [.. Enumerable.Range(0, _inUse.Length).Select(PayAsync)];
+    }
+
+    /// <summary>Sends new requests to another instance, as a load balancer does, and waits for those in flight.</summary>
+    public Task MoveToAsync(ProductionApplication next)
+    {
+        _target = next;
+        return Eventually.HoldsAsync(
+            () => _inUse.All(used => used == next) || _callers.Any(static caller => caller.IsFaulted), static () => "A request has stalled.");
+    }
 
     /// <summary>Waits for 200 more requests.</summary>
     public Task ProgressAsync()
@@ -27,11 +41,12 @@ internal sealed class Payments : IAsyncDisposable
         TestReport.Line($"payments: {_count} requests, none failed");
     }
 
-    private async Task PayAsync(ProductionApplication application, int id)
+    private async Task PayAsync(int id)
     {
         // The response is the znode's version, which shows a lost or repeated write.
         for (int version = 0; !_isStopping; version++)
         {
+            ProductionApplication application = _inUse[id] = _target;
             Assert.Equal(version, int.Parse(await application.GetAsync($"/pay/{id}"), CultureInfo.InvariantCulture));
             Interlocked.Increment(ref _count);
         }
