@@ -62,6 +62,19 @@ public sealed class RevocationListTests
     }
 
     [Fact]
+    public void Quota_does_not_prevent_a_revocation()
+    {
+        ReplicaDriver driver = new(Options with { Rules = new WriteRules { EnforceQuota = true } });
+        TestClient admin = driver.Connect(certificateSubject: "CN=admin");
+        admin.CreateOrFail("/zookeeper/quota/zookeeper");
+        admin.CreateOrFail("/zookeeper/quota/zookeeper/zookeeper_limits", data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
+        admin.CreateOrFail("/zookeeper/quota/zookeeper/zookeeper_stats", data: "count=0,bytes=0"u8.ToArray());
+
+        Assert.Equal(ErrorCode.QuotaExceeded, driver.Connect(certificateSubject: "CN=app").Create("/zookeeper/a").Error);
+        Assert.Equal((ErrorCode.Ok, ErrorCode.Ok), (admin.Create(List).Error, admin.Create(Entry).Error));
+    }
+
+    [Fact]
     public void Stored_revocation_applies_before_the_first_loop_iteration()
     {
         ReplicaDriver driver = new(Options);
