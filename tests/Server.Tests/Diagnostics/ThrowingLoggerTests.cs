@@ -30,7 +30,9 @@ public sealed class ThrowingLoggerTests : IDisposable
         {
             options.Tls.Port = 0;
             options.Tls.Certificate = authority.Issue("CN=server", use: TestAuthority.ServerUse);
-            options.Tls.TrustedRoots.Add(authority.Root);
+
+            // Only a port without client certificates refuses a connection in its accept loop, before the handshake.
+            options.Tls.ClientCertificates = ClientCertificates.None;
         }
 
         await using ServerHost host = await StartAsync(options, new ThrowingLogger());
