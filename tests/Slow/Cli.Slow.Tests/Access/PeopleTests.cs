@@ -8,6 +8,7 @@ public sealed class PeopleTests
     private const string Ann = "--tls-cert ensemble/people/ann/ann.pem";
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_confined_person_works_in_one_application_and_sees_no_other()
     {
         await using SecuredServer server = await StartAsync();

@@ -35,6 +35,7 @@ public sealed class ProductionTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _production.DisposeAsync();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Two_applications_use_every_recipe_and_share_only_their_service_addresses()
     {
         Peers.Require(Peer.Kazoo);
