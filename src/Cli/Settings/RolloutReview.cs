@@ -38,7 +38,7 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
 
         string summary = RolloutText.Summarize(status.Instances);
         if (instances.Any(static instance => instance.State == RolloutState.Rejected))
-            return await HandleRejectionAsync(summary, await AdviseOnEarlierChangesAsync(instances, cancellationToken), cancellationToken);
+            return await HandleRejectionAsync(summary, instances, cancellationToken);
         if (instances.Any(static instance => instance.State == RolloutState.Unknown))
             return Report(ExitCodes.Timeout, $"{summary} The configuration is stored. Check it later with 'config status'.");
 
@@ -56,11 +56,8 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
     }
 
     /// <summary>Names the last revision that every instance could use, or returns null if it is unknown or directly precedes this change.</summary>
-    private async Task<string?> AdviseOnEarlierChangesAsync(IReadOnlyList<ConfigurationInstance> instances, CancellationToken cancellationToken)
+    private async Task<string?> AdviseOnEarlierChangesAsync(long good, CancellationToken cancellationToken)
     {
-        if (instances.Where(static instance => instance.State == RolloutState.Rejected).Min(static instance => instance.LastGoodZxid) is not { } good)
-            return null;
-
         try
         {
             ConfigurationRevision? firstBad = (await store.Writer.GetHistoryAsync(cancellationToken)).LastOrDefault(revision => revision.Zxid > good);
@@ -74,8 +71,13 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         }
     }
 
-    private async Task<int> HandleRejectionAsync(string summary, string? earlier, CancellationToken cancellationToken)
+    private async Task<int> HandleRejectionAsync(string summary, IReadOnlyList<ConfigurationInstance> instances, CancellationToken cancellationToken)
     {
+        long? lastGood = instances.Where(static instance => instance.State == RolloutState.Rejected).Min(static instance => instance.LastGoodZxid);
+        string? earlier = lastGood is { } good ? await AdviseOnEarlierChangesAsync(good, cancellationToken) : null;
+        if (lastGood is null && commit.Revision > 1)
+            call.Output.Note("No instance knows the last good revision. If an earlier change was rejected too, choose one from 'config history'.");
+
         if (commit.Changes.Count == 0)
             return Report(ExitCodes.CheckFailed, $"{summary} {Consequence} {earlier}".TrimEnd());
         if (!undoIfRejected && !await OfferUndoAsync(cancellationToken))

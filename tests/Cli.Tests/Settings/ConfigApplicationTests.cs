@@ -127,8 +127,18 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
 
         CommandResult result = await RunAsync($"set Vat 22% --app orders{options}");
 
+        Assert.DoesNotContain("config history", result.Error, StringComparison.Ordinal);
         (await RunAsync(result.Error.Split("run: coordination config ")[1].Trim())).Expect(ExitCodes.Success);
         Assert.Equal("19", (await RunAsync("get Vat --app orders")).Output);
+    }
+
+    [Fact]
+    public async Task A_rejection_points_to_the_history_if_no_instance_knows_a_good_revision()
+    {
+        await ReportAsync("Vat is wrong.");
+        await RunAsync("set Vat 21% --app orders");
+
+        (await RunAsync("set Vat 22% --app orders")).Expect(ExitCodes.Success, "choose one from 'config history'");
     }
 
     /// <summary>Writes the report of a simulated instance that has processed every change.</summary>
