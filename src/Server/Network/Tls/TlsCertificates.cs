@@ -55,7 +55,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
     /// <summary>The certificates for the next handshake.</summary>
     public TlsMaterial Current => _current.Material;
 
-    /// <summary>The keys from the key store. A certificate in the options belongs to the application.</summary>
+    /// <summary>The keys from the files. A certificate in the options belongs to the application.</summary>
     public LoadedKeys Keys { get; } = new();
 
     /// <summary>How members check each other's names, or null for a port that serves clients.</summary>

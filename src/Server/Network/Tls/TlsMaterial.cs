@@ -46,14 +46,14 @@ internal sealed class TlsMaterial
         X509Certificate2 own = options.Certificate ?? LoadOwn(options.KeyStore, others, keys);
         X509Certificate2Collection roots = [.. options.TrustedRoots];
         if ((options.ClientCertificates != ClientCertificates.None || options.ValidatesServers) && options.TrustStore.Location is not null)
-            roots.AddRange(CertificateFiles.Load(options.TrustStore));
+            roots.AddRange(LoadStore(options.TrustStore, keys));
 
         try
         {
             // Build the chain offline, so that a URL in a certificate causes no network request.
             TlsMaterial material = new(options, SslStreamCertificateContext.Create(own, others, offline: true), others, roots)
             {
-                SuperUserRoots = options.SuperUserTrustStore.Location is null ? null : CertificateFiles.Load(options.SuperUserTrustStore),
+                SuperUserRoots = options.SuperUserTrustStore.Location is null ? null : LoadStore(options.SuperUserTrustStore, keys),
             };
             material.CreateHandshake();
             return material;
@@ -128,10 +128,16 @@ internal sealed class TlsMaterial
     private static bool Contains(X509Chain? chain, X509Certificate2 certificate) =>
         chain?.ChainElements.Any(element => element.Certificate.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
 
-    private static X509Certificate2 LoadOwn(CertificateStoreFile file, X509Certificate2Collection others, LoadedKeys? keys)
+    private static X509Certificate2Collection LoadStore(CertificateStoreFile file, LoadedKeys? keys)
     {
         X509Certificate2Collection all = CertificateFiles.Load(file);
         keys?.Add(all);
+        return all;
+    }
+
+    private static X509Certificate2 LoadOwn(CertificateStoreFile file, X509Certificate2Collection others, LoadedKeys? keys)
+    {
+        X509Certificate2Collection all = LoadStore(file, keys);
         X509Certificate2 own = all.FirstOrDefault(static certificate => certificate.HasPrivateKey)
             ?? throw new ServerConfigurationException($"Cannot load the certificates in '{file.Location}': none has a private key");
         all.Remove(own);

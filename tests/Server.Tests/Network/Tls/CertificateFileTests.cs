@@ -47,6 +47,20 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
+    public async Task A_port_disposes_a_key_in_its_trust_store()
+    {
+        string file = _directory.Combine("a.pem");
+        TestAuthority.WritePem(file, _authority.Issue("CN=a"), null, _authority.Root);
+        ServerTlsOptions options = new() { KeyStore = { Location = file }, TrustStore = { Location = file } };
+        TlsCertificates certificates = new(options, new ServerLog(NullLogger.Instance, MonotonicClock.Real), TimeProvider.System);
+        X509Certificate2 withKey = certificates.Current.Roots.Single(static root => root.HasPrivateKey);
+
+        await certificates.DisposeAsync();
+
+        Assert.Equal(IntPtr.Zero, withKey.Handle);
+    }
+
+    [Fact]
     public void Key_store_password_can_be_read_from_a_separate_file()
     {
         string file = _directory.Combine("a.p12");
