@@ -26,7 +26,8 @@ public sealed class DividedNetwork : IAsyncDisposable
 
     private static int _last;
 
-    private readonly string _name = string.Create(CultureInfo.InvariantCulture, $"cz{Environment.ProcessId % 1_000_000}{(char)('a' + (Interlocked.Increment(ref _last) % 26))}");
+    // Names are not reused, because a deleted namespace keeps its links until its last socket has timed out.
+    private readonly string _name = string.Create(CultureInfo.InvariantCulture, $"cz{Environment.ProcessId % 1_000_000}n{Interlocked.Increment(ref _last):x}");
     private readonly Socket _claim;
     private readonly string _prefix;
     private readonly int _size;
