@@ -40,7 +40,12 @@ public sealed class ReusedAddressTests
         async site =>
         {
             await site.ReplaceMemberAsync(FakeDns.Refuses);
-            if (!site.Layout.UsesTls)
+            if (site.Layout.UsesTls)
+            {
+                // The first member to stop can start an election before the other has met the stranger, which must then answer a vote.
+                site.ResolveStrangersPeers();
+            }
+            else
             {
                 await Task.WhenAll(site.Remaining.Select(static member => member.LogsAsync("[907]")));
                 site.RestoreName();
@@ -83,7 +88,7 @@ public sealed class ReusedAddressTests
         ProcessEnsembleOptions options = new() { Network = network, Environment = await dns.BuildAsync(), Configuration = settings };
         await using var first = ProcessEnsemble.Create(options);
         await using var second = ProcessEnsemble.Create(options);
-        Site site = new(layout, dns, first, second);
+        Site site = new(layout, dns, first, second, network.AddressOf(4));
         await site.StartAsync();
         await test(site);
     }
@@ -92,7 +97,7 @@ public sealed class ReusedAddressTests
     /// <param name="StrangerId">The id that the server at its address has in the other ensemble.</param>
     private sealed record Layout(int Stopped, int StrangerId, bool IsChart = true, bool HasData = true, bool UsesTls = false);
 
-    private sealed class Site(Layout layout, FakeDns dns, ProcessEnsemble first, ProcessEnsemble second)
+    private sealed class Site(Layout layout, FakeDns dns, ProcessEnsemble first, ProcessEnsemble second, string unusedAddress)
     {
         public Layout Layout => layout;
 
@@ -129,6 +134,13 @@ public sealed class ReusedAddressTests
         {
             for (int id = 1; id <= 3; id++)
                 dns.Set($"{ensemble}{id}.test", answer);
+        }
+
+        /// <summary>Gives the stranger's peers an unused address. It answers no vote under an id whose name does not resolve.</summary>
+        public void ResolveStrangersPeers()
+        {
+            foreach (MemberProcess member in Remaining)
+                dns.Set($"b{member.Id}.test", unusedAddress);
         }
 
         public void RestoreName() => dns.Set($"a{layout.Stopped}.test", Stranger.Host);
