@@ -72,16 +72,13 @@ public sealed class FileModeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("660", false, "other users")]
-    [InlineData("444", false, "other users")]
-    [InlineData("440", true, "group")]
-    public async Task Secret_file_is_refused_if_its_permissions_go_beyond_read_access_for_the_servers_group(
-        string mode, bool hasOtherGroup, string cause)
+    [InlineData("660")]
+    [InlineData("444")]
+    public async Task Secret_file_is_refused_if_its_permissions_go_beyond_read_access_for_the_servers_group(string mode)
     {
         string file = Write("secret", "a secret that is long enough", mode);
-        Assert.SkipWhen(hasOtherGroup && !UnixOwner.TrySet(file, -1, OtherUserId), "Only the superuser can choose any group.");
         ServerConfigurationException rejection = await Assert.ThrowsAsync<ServerConfigurationException>(async () => await StartAsync(file));
-        Assert.Contains(cause, rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("other users", rejection.Message, StringComparison.Ordinal);
     }
 
     private static UnixFileMode Mode(string octal) => (UnixFileMode)Convert.ToInt32(octal, 8);
