@@ -183,8 +183,8 @@ public sealed class ClosingServerTests : IAsyncLifetime
         int closing = 0;
         _proxy.Filter = frame =>
         {
-            // A server that is closing a connection reads no further requests from it.
-            if (frame.Direction == FrameDirection.ToServer && frame.Connection == Volatile.Read(ref closing))
+            // A server that is closing a connection reads no further requests from it. They can reach the proxy after the next connection's.
+            if (frame.Direction == FrameDirection.ToServer && frame.Connection <= Volatile.Read(ref closing))
                 return FrameVerdict.Drop;
             if (frame.Direction != FrameDirection.ToServer || frame.Number == 1
                 || (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span[sizeof(int)..]) != unknown)
