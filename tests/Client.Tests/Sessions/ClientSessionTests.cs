@@ -118,6 +118,39 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
+    public void Without_HoldSession_a_reconnect_extends_the_session_deadline()
+    {
+        Connect(At(0), At(0));
+
+        _session.Disconnected();
+        _session.BeginHandshake(At(5));
+        _session.EndHandshake(Response(1, Timeout), At(5.1));
+
+        Assert.Equal(At(5) + Timeout - Margin, _session.Deadline.LostAt);
+    }
+
+    [Fact]
+    public void An_adopted_session_has_time_to_connect_but_is_not_confirmed()
+    {
+        _session.Adopt(new SessionTicket(1, new byte[16], Timeout), At(0));
+
+        Assert.Equal(At(0) + Timeout - Margin, _session.Deadline.LostAt);
+        Assert.Equal(TimeSpan.MinValue, _session.Deadline.ConfirmedAt);
+    }
+
+    [Fact]
+    public void Repeating_a_hold_does_not_start_a_grace_period()
+    {
+        Connect(At(0), At(0));
+        _session.Hold(true, At(0));
+        _session.PingAnswered(At(5), At(5));
+
+        _session.Deadline.Hold(true, At(5));
+
+        Assert.Equal(At(0) + Timeout - Margin, _session.Deadline.LostAt);
+    }
+
+    [Fact]
     public void A_shorter_renegotiated_timeout_shortens_the_deadline()
     {
         Connect(At(0), At(0));
