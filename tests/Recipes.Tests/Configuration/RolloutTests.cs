@@ -262,6 +262,9 @@ public sealed class RolloutTests : HostFixture
         await Writer.DeleteAsync("/config/a");
         await WriteAsync("/config/b", "2");
         await UntilAsync(() => Array.TrueForAll(providers, static provider => provider.TryGet("b", out _)), "every instance has the last change");
+
+        // A value is visible before the report about it is ready.
+        await Task.Run(() => Array.ForEach(providers, static provider => provider.Review()));
         await time.AdvanceToTimerAsync(StatusReporter.Interval, Instances);
         await time.AdvanceToTimerAsync(StatusReporter.Interval, Instances);
 
