@@ -9,10 +9,10 @@ packages=(
     libcurator-client-java libcurator-framework-java libcurator-recipes-java libcurator-discovery-java
     libjackson2-core-java libjackson2-databind-java libjackson2-annotations-java libguava-java libslf4j-java
     openjdk-17-jdk-headless
-    iproute2 chromium
+    iproute2 chromium strace
 )
 [ "${1:-}" = --gate ] || packages+=(
-    strace gcc libc6-dev zlib1g-dev
+    gcc libc6-dev zlib1g-dev
     krb5-kdc krb5-admin-server libgssapi-krb5-2
     prometheus
     redis-server postgresql etcd-server etcd-client
