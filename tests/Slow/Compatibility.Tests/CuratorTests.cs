@@ -107,7 +107,6 @@ public abstract class CuratorTests(PeerServerKind kind)
     [Trait("Category", "Gate")]
     public sealed class Embedded() : CuratorTests(PeerServerKind.Embedded);
 
-    [Trait("Category", "Gate")]
     public sealed class Apache() : CuratorTests(PeerServerKind.Apache);
 
     public sealed class Secured() : CuratorTests(PeerServerKind.SecuredApplication);

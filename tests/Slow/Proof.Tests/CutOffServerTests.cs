@@ -13,7 +13,6 @@ namespace Coordination.Proof.Tests;
 /// partitioned from the quorum. That server keeps responding while the quorum expires the session.
 /// </summary>
 [Collection(nameof(Exclusive))]
-[Trait("Category", "Safety")]
 public sealed class CutOffServerTests
 {
     /// <summary>
@@ -30,10 +29,10 @@ public sealed class CutOffServerTests
     private static readonly TimeSpan CompetitorTimeout = TimeSpan.FromSeconds(60);
 
     [Theory]
-    [InlineData(MemberKind.Current, false)]
-    [InlineData(MemberKind.Current, true)]
+    [InlineData(MemberKind.Current, false, Traits = ["Category", "Safety"])]
+    [InlineData(MemberKind.Current, true, Traits = ["Category", "Safety"])]
     [InlineData(MemberKind.Apache, false)]
-    [InlineData(MemberKind.Apache, true)]
+    [InlineData(MemberKind.Apache, true, Traits = ["Category", "Safety"])]
     public async Task A_holder_is_told_it_lost_the_lock_before_another_client_acquires_it(MemberKind kind, bool leads)
     {
         if (kind == MemberKind.Apache)

@@ -11,7 +11,6 @@ namespace Coordination.Proof.Tests;
 /// process times both events: the holder's cancellation callback, and the return of the other client's acquire call.
 /// </summary>
 [Collection(nameof(Exclusive))]
-[Trait("Category", "Safety")]
 public sealed class LocalDeadlineTests
 {
     private const int TickTime = 200;
@@ -28,6 +27,7 @@ public sealed class LocalDeadlineTests
     private static readonly TimeSpan[] Timeouts = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(3)];
 
     [Fact]
+    [Trait("Category", "Safety")]
     public async Task A_holder_is_told_it_lost_the_lock_before_another_client_acquires_it()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
@@ -45,6 +45,7 @@ public sealed class LocalDeadlineTests
     /// Shows that the test can fail: a deadline counted from the last response expires after the other client acquires the lock.
     /// </summary>
     [Fact]
+    [Trait("Category", "Safety")]
     public async Task The_test_detects_a_faulty_lock_holder_that_counts_its_session_timeout_from_the_last_response()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);

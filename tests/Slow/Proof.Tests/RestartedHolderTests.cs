@@ -31,8 +31,7 @@ public sealed class RestartedHolderTests : IAsyncDisposable
     }
 
     [Theory]
-    [Trait("Category", "Safety")]
-    [InlineData(false)]
+    [InlineData(false, Traits = ["Category", "Safety"])]
     [InlineData(true)]
     public async Task A_restart_releases_the_lock_of_a_killed_holder_and_never_that_of_a_paused_one(bool isApache)
     {

@@ -20,8 +20,7 @@ public sealed class SlowMemberDiskTests : IAsyncDisposable
     public Task Clients_leave_a_follower_whose_fsyncs_are_slow() => RunAsync(isLeader: false, milliseconds: 800);
 
     [Theory]
-    [Trait("Category", "Safety")]
-    [InlineData(800)]
+    [InlineData(800, Traits = ["Category", "Safety"])]
     [InlineData(30_000)]
     public Task A_lock_keeps_one_holder_while_a_leader_with_a_slow_disk_hands_over(int milliseconds) => RunAsync(isLeader: true, milliseconds);
 

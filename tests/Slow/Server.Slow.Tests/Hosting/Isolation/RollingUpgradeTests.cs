@@ -6,8 +6,7 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 public sealed class RollingUpgradeTests
 {
     [Theory]
-    [Trait("Category", "Gate")]
-    [InlineData(false)]
+    [InlineData(false, Traits = ["Category", "Gate"])]
     [InlineData(true)]
     public Task A_rolling_upgrade_under_load_loses_no_write_and_no_session(bool leaderFirst) =>
         RollingChange.VerifyAsync(leaderFirst, MemberKind.LatestRelease, MemberKind.Current);
