@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Runtime;
 using Microsoft.AspNetCore.Http;
 
@@ -14,6 +15,7 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
     public const string Name = "transfer_leadership";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>The timeout: a leader abandons a transfer after <c>syncLimit</c>, and a successor needs time to start.</summary>
     private TimeSpan Limit => (server.Options.TickTime * server.Options.Ensemble.SyncLimit) + AdminServer.Timeout;
@@ -41,7 +43,7 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
             target = id;
         }
 
-        string? failure = target == before.Leader ? null : await MoveAsync(before, target, cancellationToken);
+        string? failure = await MoveAsync(before, target, cancellationToken);
         View after = (await ReadAsync(cancellationToken))!;
         await JsonReply.SendAsync(
             context, failure is null ? 200 : 409, Name,
@@ -51,17 +53,27 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
     /// <returns>Why the transfer failed, or null.</returns>
     private async Task<string?> MoveAsync(View before, long? target, CancellationToken cancellationToken)
     {
+        if (before.Leader is null)
+            return "An election is in progress";
+        if (before.Leader == target)
+            return null;
+
         if (before.Leader != before.Own)
         {
             if (before.Members.WeightOf(before.Own) == 0)
                 return "This member does not vote. Send the command to a voting member";
             if (!await OnLoopAsync(() => server.Ensemble!.TryAskForLeadership(), cancellationToken))
                 return "The leader is an Apache ZooKeeper server, which cannot transfer leadership, or an election is in progress";
-            if (!await WaitUntilLeadingAsync(cancellationToken))
+            if (!await WaitUntilAsync(() => server.IsServing && server.Ensemble!.MayPropose, Limit, server.Time, cancellationToken))
                 return "The leader did not transfer leadership in time. Its log has the reason";
             if (target is null || target == before.Own)
                 return null;
         }
+
+        // A new leader serves as soon as a quorum has joined it, so a healthy target may still be joining. The wait uses real time,
+        // because a clock that a test controls would never end it for a stopped member.
+        if (target is { } follower)
+            await WaitUntilAsync(() => HasJoined(follower), JoinLimit, TimeProvider.System, cancellationToken);
 
         TransferOutcome outcome = await Task.Run(() => loop.TransferLeadershipAsync(target, Limit, server.Time), cancellationToken)
             .WaitAsync(Limit * 2, server.Time, cancellationToken);
@@ -75,12 +87,15 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
         };
     }
 
-    private async Task<bool> WaitUntilLeadingAsync(CancellationToken cancellationToken)
+    private bool HasJoined(long follower) =>
+        server.Ensemble!.Learners.Any(learner => learner.Link.Sid == follower && learner.Stage == LearnerStage.Active);
+
+    private async Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan limit, TimeProvider time, CancellationToken cancellationToken)
     {
-        long start = server.Time.GetTimestamp();
-        while (server.Time.GetElapsedTime(start) < Limit)
+        long start = time.GetTimestamp();
+        while (time.GetElapsedTime(start) < limit)
         {
-            if (await OnLoopAsync(() => server.IsServing && server.Ensemble!.MayPropose, cancellationToken))
+            if (await OnLoopAsync(condition, cancellationToken))
                 return true;
             await Task.Delay(PollInterval, TimeProvider.System, cancellationToken);
         }
