@@ -40,6 +40,7 @@ public sealed class ChartOperationTests(ControlPlane plane)
         int saved = zk.Workload.Writes;
         await zk.KubectlAsync(["create", "job", "backup", $"--from=cronjob/{Name}-backup-daily"]);
         Assert.Equal("Succeeded", (await zk.EndOfAsync("backup")).Phase);
+        await zk.WritesAsync();
 
         await zk.KubectlAsync(["scale", $"statefulset/{Name}", "--replicas=0"]);
         await zk.UntilAsync(() => zk.Kubelet.Pods.All(static pod => pod.HasEnded), "the members stop");
@@ -52,9 +53,11 @@ public sealed class ChartOperationTests(ControlPlane plane)
             "--override-type=json", $"--overrides={Mounting(["backups", .. claims])}");
         Assert.Equal("Succeeded", restore.Phase);
 
+        Task readDuringOutage = zk.Workload.CheckServerAsync(zk.ServiceAddress);
         zk.Workload.KeepOnly(saved);
         await zk.KubectlAsync(["scale", $"statefulset/{Name}", "--replicas=3"]);
         await zk.ServesAsync(3);
+        await readDuringOutage;
     }
 
     [Fact]

@@ -27,6 +27,8 @@ internal sealed class Installation : IAsyncDisposable
 
     public string Namespace { get; }
 
+    public string ServiceAddress => _service.ConnectionString;
+
     public Dictionary<string, int> Ports { get; } =
         ((string[])["client", "quorum", "election", "admin", "metrics"]).ToDictionary(static name => name, static _ => LoopbackPort.Free());
 

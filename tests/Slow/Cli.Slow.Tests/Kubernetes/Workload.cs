@@ -34,7 +34,7 @@ internal sealed class Workload : IAsyncDisposable
     public async Task CheckServerAsync(string address)
     {
         await using CoordinationClient client =
-            CoordinationClient.Create(address, static options => options.ConnectTimeout = Hang.Limit);
+            CoordinationClient.Create(address, static options => options.OperationTimeout = options.ConnectTimeout = Hang.Limit);
         await CheckWritesAsync(client);
     }
 
@@ -100,7 +100,10 @@ internal sealed class Workload : IAsyncDisposable
     {
         string[] expected = [.. _acknowledged];
         await client.SyncAsync("/", _stop.Token);
-        string[] lost = [.. expected.Except((await client.GetChildrenAsync("/", _stop.Token)).Names)];
+        IEnumerable<string> found = (await client.GetChildrenAsync("/", _stop.Token)).Names;
+
+        // The client retries these reads through an outage, so a restore may have undone some of the expected writes meanwhile.
+        string[] lost = [.. expected.Intersect(_acknowledged).Except(found)];
         Assert.True(lost.Length == 0, $"A server lacks {lost.Length} of {expected.Length} acknowledged writes.");
     }
 
