@@ -26,6 +26,8 @@ internal sealed class VoteFilter(
     // The epoch in each voter's latest vote for itself.
     private readonly Dictionary<long, long> _epochs = [];
 
+    private readonly SortedSet<long> _heard = [];
+
     /// <inheritdoc cref="Candidacy.OnlyVotes"/>
     public bool OnlyVotes => join.IsPending || exclusion.IsActive;
 
@@ -65,6 +67,8 @@ internal sealed class VoteFilter(
         }
 
         _foreign.Remove(sid);
+        if (membership.IsVoter(sid))
+            _heard.Add(sid);
         join.Observe(sid, notification);
         bool describesSender = notification.Leader == sid || notification.Leader == Vote.NoCandidate;
         if (isLooking && describesSender && membership.IsVoter(sid))
@@ -121,6 +125,9 @@ internal sealed class VoteFilter(
 
     /// <summary>The epoch in a voter's latest vote for itself, or 0 if it has sent no such vote or its history is untrusted.</summary>
     public long EpochOf(long sid) => _epochs.GetValueOrDefault(sid);
+
+    /// <summary>Whether a voter has sent a notification that did not show the data of another ensemble.</summary>
+    public bool HasHeard(long sid) => _heard.Contains(sid);
 
     /// <summary>Whether a member's latest notification showed the data of another ensemble.</summary>
     public bool IsForeign(long sid) => _foreign.ContainsKey(sid);

@@ -143,7 +143,10 @@ internal sealed class EpochDiscovery(
             return;
         }
 
-        bool mustYield = !log.Epochs.IsSaving && membership.CommittedQuorum.IsVoter(sid) && log.Epochs.MustYieldTo(sid, accepted);
+        // Both checks need the learner's vote, which can arrive after its connection. A dropped learner votes again and reconnects.
+        bool awaitsVote = phase.IsEstablished && !votes.HasHeard(sid);
+        bool mayYield = !awaitsVote && !log.Epochs.IsSaving;
+        bool mustYield = mayYield && membership.CommittedQuorum.IsVoter(sid) && log.Epochs.MustYieldTo(sid, accepted);
         learners.Drop(learner, LinkCloseReason.Refused, Invariant($"it has accepted epoch {accepted}, but this leader is in epoch {Epoch}"));
         if (mustYield)
             log.Epochs.Save(accepted, log.Epochs.Current);

@@ -294,6 +294,23 @@ public sealed class IntegrityScriptTests
         Assert.Equal((true, 1, false), (script.Core.MayPropose, script.Core.Epochs.Accepted, script.Core.Epochs.IsSaving));
     }
 
+    [Fact]
+    public void Leader_yields_to_a_higher_epoch_only_after_it_has_received_that_voters_vote()
+    {
+        CoreScript script = new(sid: 3, voters: 3);
+        script.Vote(from: 1, leader: 3);
+        script.Advance(1000);
+        script.AcceptLearner(isCoordination: false, sid: 1, accepted: 0).Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
+        Assert.True(script.Core.MayPropose);
+
+        Assert.True(script.AcceptLearner(isCoordination: true, sid: 2, accepted: 9).IsClosed);
+        Assert.Equal((true, 1), (script.Core.MayPropose, script.Core.Epochs.Accepted));
+
+        script.Vote(from: 2, leader: 3);
+        script.AcceptLearner(isCoordination: true, sid: 2, accepted: 9);
+        Assert.Equal((false, 9), (script.Core.MayPropose, script.Core.Epochs.Accepted));
+    }
+
     private static void Describe(ScriptLink link, LeaderHistory history) =>
         link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
 
