@@ -68,13 +68,11 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         WriteClient("client.pem");
         string address = $"127.0.0.1:{server.SecurePort}";
         await using CoordinationClient secure = TestClient.Create(address, options => Enable(options, "client.pem"));
-        var clock = new ObservedTimeProvider();
-        await using CoordinationClient plain = TestClient.Create(address, clock: clock);
+        await using CoordinationClient plain = TestClient.Create(address, clock: new FakeTimeProvider());
 
         EnsembleServer response = Assert.Single((await secure.GetEnsembleStatusAsync(WithMetrics, Cancellation)).Servers);
-        Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(ShortTimeout, Cancellation).AsTask();
-        await clock.AdvanceToTimerAsync(ShortTimeout.Timeout);
-        EnsembleServer rejection = Assert.Single((await asking).Servers);
+        Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(WithMetrics, Cancellation).AsTask();
+        EnsembleServer rejection = Assert.Single((await asking.WaitAsync(Hang.Limit, Cancellation)).Servers);
 
         Assert.Equal(ServerRole.Standalone, response.Role);
         Assert.Equal(new DateTimeOffset(certificate.NotAfter), response.CertificateExpiry);
@@ -96,7 +94,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         EnsembleStatus status = await asking;
 
         Assert.False(status.HasQuorum);
-        Assert.StartsWith("No answer within 50 ms.", Assert.Single(status.Servers).Problem, StringComparison.Ordinal);
+        Assert.Equal("No answer within 50 ms. If this is a secure port, enable TLS.", Assert.Single(status.Servers).Problem);
     }
 
     [Theory]
