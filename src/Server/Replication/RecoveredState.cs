@@ -65,6 +65,9 @@ internal sealed class RecoveredState
     /// </summary>
     public int DigestMismatches { get; private set; }
 
+    /// <summary>The mismatches that health checks and alerts act on. There are none if the tree matched the last digest.</summary>
+    public int UnresolvedMismatches => LastDigestMatched ? 0 : DigestMismatches;
+
     /// <summary>Whether the tree matched the last digest in the replayed log or, if the log had none, the snapshot's digest.</summary>
     public bool LastDigestMatched => MismatchSince is null;
 
@@ -100,8 +103,11 @@ internal sealed class RecoveredState
 
         OperationTable.ForTransaction(transaction.Record.Type).Apply(transaction.Header, transaction.Record, _state);
         LastZxid = transaction.Header.Zxid;
-        Digests.Applied(LastZxid.Value, Tree.Digest);
         Replayed++;
+
+        // A fuzzy snapshot's tree can be ahead of this zxid. Listing its digest would make equal servers appear to have diverged.
+        if (transaction.Digest is null || transaction.Digest == Tree.Digest)
+            Digests.Applied(LastZxid.Value, Tree.Digest);
         if (transaction.Digest is not { } digest)
             return;
 

@@ -213,7 +213,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         // Create the cache of recent entries lazily: loading can fall back to an older snapshot, which changes where the replay begins.
         Lazy<RecentEntries> recent = new(() => new RecentEntries(found.Snapshot?.Last ?? Zxid.Zero, maxRecentBytes));
         RecoveredState state = StateRebuild.Run(found, (zxid, entry) => recent.Value.Add(zxid, entry), out TimeSpan snapshotLoad);
-        RecoveryStatistics statistics = new(snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.DigestMismatches);
+        RecoveryStatistics statistics = new(
+            snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.UnresolvedMismatches);
         if (!FitsRecord(state))
         {
             Engine.SetAside(

@@ -26,7 +26,7 @@ internal static class ReplicaRecovery
         RecoveredState state = LoggingNotes(() => StateRebuild.Run(found, out snapshotLoad), () => found.Notes, log);
         RequireLog(found, state);
         metrics.Recovery = new RecoveryStatistics(
-            snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.DigestMismatches);
+            snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.UnresolvedMismatches);
         if (!state.LastDigestMatched)
             log.Recovered(WrongDigest);
 

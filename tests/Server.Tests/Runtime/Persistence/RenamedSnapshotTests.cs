@@ -57,7 +57,7 @@ public sealed class RenamedSnapshotTests : IDisposable
         long last = await WriteAsync("");
         string versions = _directory.Combine("version-2");
         string taken = Snapshot();
-        string renamed = Path.Combine(versions, $"snapshot.{last:x}");
+        string renamed = Path.Combine(versions, $"snapshot.{last - 1:x}");
         File.Move(taken, renamed);
         File.Delete(Path.Combine(versions, "snapshot.0"));
         if (hasLog)
@@ -66,6 +66,8 @@ public sealed class RenamedSnapshotTests : IDisposable
             await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
             using RawClient client = await server.ConnectAsync();
             Assert.Equal([3], await client.ReadAsync("/c"));
+            string metrics = await FourLetterWord.SendCommandAsync(server.Host.Endpoint.Port, "mntr", TestContext.Current.CancellationToken);
+            Assert.Contains("zk_digest_mismatches_count\t0\n", metrics, StringComparison.Ordinal);
             return;
         }
 
