@@ -103,13 +103,14 @@ internal sealed class RecoveredState
 
         OperationTable.ForTransaction(transaction.Record.Type).Apply(transaction.Header, transaction.Record, _state);
         LastZxid = transaction.Header.Zxid;
+        Digests.Applied(LastZxid.Value, Tree.Digest);
         Replayed++;
-
-        // A fuzzy snapshot's tree can be ahead of this zxid. Listing its digest would make equal servers appear to have diverged.
-        if (transaction.Digest is null || transaction.Digest == Tree.Digest)
-            Digests.Applied(LastZxid.Value, Tree.Digest);
         if (transaction.Digest is not { } digest)
             return;
+
+        // The log has caught up with a fuzzy snapshot. The digests until now would make equal servers appear to have diverged.
+        if (digest == Tree.Digest && MismatchSince is { } since)
+            Digests.RemoveSince(since.Value);
 
         DigestsChecked++;
         MismatchSince = digest == Tree.Digest ? null : MismatchSince ?? LastZxid;

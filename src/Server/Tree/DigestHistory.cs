@@ -13,7 +13,7 @@ internal sealed class DigestHistory
     private const int Interval = 128;
     private const int Limit = 1024;
 
-    private readonly Queue<DigestEntry> _entries = new();
+    private readonly List<DigestEntry> _entries = [];
 
     /// <summary>Records the digest after an applied transaction, if its zxid is a multiple of the interval.</summary>
     public void Applied(long zxid, ulong digest)
@@ -22,9 +22,11 @@ internal sealed class DigestHistory
             return;
 
         if (_entries.Count == Limit)
-            _entries.Dequeue();
-        _entries.Enqueue(new DigestEntry(zxid, (long)digest));
+            _entries.RemoveAt(0);
+        _entries.Add(new DigestEntry(zxid, (long)digest));
     }
+
+    public void RemoveSince(long zxid) => _entries.RemoveAll(entry => entry.Zxid >= zxid);
 
     public DigestEntry[] Newest() => [.. _entries];
 }

@@ -50,6 +50,7 @@ public sealed class FuzzySnapshotTests
         ReplayLog();
 
         Assert.Equal(135, _state.UnresolvedMismatches);
+        Assert.Equal([128, 256], _state.Digests.Newest().Except(_leader.Replica.Digests.Newest()).Select(static entry => entry.Zxid));
     }
 
     private void ReplayLog()
