@@ -3,6 +3,8 @@ using Microsoft.Playwright;
 
 namespace Coordination.Browser.Tests.Dashboard;
 
+[CollectionDefinition(nameof(ProductionTests), DisableParallelization = true)]
+[Collection(nameof(ProductionTests))]
 public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
 {
     private const string Support = "ensemble/people/support/context.json";

@@ -10,6 +10,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Authorities;
 
 /// <summary>Replaces the authorities of three member processes.</summary>
+[Collection(nameof(Exclusive))]
 public sealed class ReplacementTests : IAsyncDisposable
 {
     private const string Backup = "backup nightly.snapshot --overwrite --context ensemble/backup/nightly/context.json";

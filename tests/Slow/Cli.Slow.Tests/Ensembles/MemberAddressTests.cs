@@ -5,6 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
 /// <summary>Changes the addresses of the three TLS members that <c>init</c> writes.</summary>
+[Collection(nameof(Exclusive))]
 public sealed class MemberAddressTests : IAsyncLifetime
 {
     private readonly ProductionEnsemble _production = new();

@@ -3,7 +3,8 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-[Trait("Category", "Gate")]
+[Trait("Category", "Safety")]
+[Collection(nameof(Exclusive))]
 public sealed class InstanceCrashTests
 {
     [Fact]

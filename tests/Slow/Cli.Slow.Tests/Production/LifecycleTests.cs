@@ -7,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Production;
 
 /// <summary>Takes the set-up of docs/production.md through the events of its first years, while orders serves requests.</summary>
+[Collection(nameof(Exclusive))]
 public sealed class LifecycleTests : IAsyncDisposable
 {
     private const int ConnectionLimit = 12;

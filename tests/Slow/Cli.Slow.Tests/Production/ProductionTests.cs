@@ -1,4 +1,5 @@
 using System.Reactive.Linq;
+using System.Text.RegularExpressions;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -6,6 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Production;
 
 /// <summary>Follows docs/production.md with real processes.</summary>
+[Collection(nameof(Exclusive))]
 public sealed class ProductionTests : IAsyncDisposable
 {
     private const string BillingCertificate = "ensemble/apps/billing/billing.pem";
@@ -35,7 +37,7 @@ public sealed class ProductionTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _production.DisposeAsync();
 
     [Fact]
-    [Trait("Category", "Gate")]
+    [Trait("Category", "Safety")]
     public async Task Two_applications_use_every_recipe_and_share_only_their_service_addresses()
     {
         Peers.Require(Peer.Kazoo);
@@ -63,7 +65,7 @@ public sealed class ProductionTests : IAsyncDisposable
 
         Assert.Equal(("1", "1"), (await orders.GetAsync("/recipes"), await billing.GetAsync("/recipes")));
         Assert.Equal("billing", await orders.GetAsync("/call/billing"));
-        Assert.DoesNotMatch("(warn|fail): Coordination", orders.Process.Output);
+        Assert.False(Regex.IsMatch(orders.Process.Output, "(warn|fail): Coordination", RegexOptions.ExplicitCapture, Hang.Limit), orders.Process.Output);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
+[Collection(nameof(Exclusive))]
 public sealed class RollingDeploymentTests
 {
     public static TheoryData<string> Releases => ["0.2.0", ReleasedFiles.Latest];

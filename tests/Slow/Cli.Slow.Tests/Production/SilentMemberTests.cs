@@ -4,8 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-[CollectionDefinition(nameof(SilentMemberTests), DisableParallelization = true)]
-[Collection(nameof(SilentMemberTests))]
+[Collection(nameof(Exclusive))]
 public sealed class SilentMemberTests
 {
     [Fact]
