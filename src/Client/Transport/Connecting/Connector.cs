@@ -20,11 +20,11 @@ internal sealed class Connector
     private readonly HostAddresses _hosts;
     private readonly LoopTimeProvider _timers;
     private readonly ReconnectPipeline _retry;
-    private readonly List<(IPEndPoint EndPoint, string Host, ClientCertificate? Certificate)> _candidates = [];
+    private readonly RetryTurn _turn;
+    private readonly ConnectPass _pass = new();
     private Lookup? _lookup;
-    private int _serversLeft;
-    private bool _hasPassFailed;
     private bool _isOutageLogged;
+    private bool _hasFailedAfterTls;
 
     public Connector(
         CoordinationOptions options,
@@ -42,6 +42,7 @@ internal sealed class Connector
         Renewal = Tls?.Certificate is { } file ? new(Tls, file, inbox, time, log) : null;
         _timers = new(time.PauseClock, wake.Wake);
         _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock);
+        _turn = new(options, wake.Wake);
         ReadWriteSearch = new(_hosts, Tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
         Silence = new(this, session, _hosts);
     }
@@ -68,6 +69,13 @@ internal sealed class Connector
     // Limit the time per server, so that trying all servers takes well under the session timeout even if none responds.
     private TimeSpan ServerTimeout => Limit(_session.Timeout / (3 * Servers.Count), MinServerTimeout);
 
+    private bool HasSession => _session.State is SessionState.Connected or SessionState.Suspended;
+
+    // A client with a session never waits, because it could lose its locks.
+    private bool NeedsTurn => _hasFailedAfterTls && !HasSession;
+
+    private bool CanResumePass => _pass.IsPaused && !_turn.IsWaiting;
+
     /// <summary>Starts trying the servers, pass after pass, until <see cref="Succeeded"/> is called.</summary>
     public void Reconnect() => _retry.Start();
 
@@ -77,16 +85,18 @@ internal sealed class Connector
     /// <returns>A connection that is ready for the session handshake and now belongs to the caller, or null.</returns>
     public ServerConnection? Step(TimeSpan now)
     {
-        if (_hasPassFailed)
+        if (_pass.HasFailed)
             EndFailedPass();
         if (_retry.IsPassRequested && now >= _session.MayCloseOldAt)
         {
             _retry.PassStarted();
-            _serversLeft = Servers.Count;
+            _pass.ServersLeft = Servers.Count;
             Servers.BeginSearch();
             TryNext(now);
         }
 
+        if (CanResumePass)
+            TryNext(now);
         if (_lookup is { } lookup && now >= lookup.Deadline)
             EndLookup(lookup, "the DNS lookup timed out");
         if (Attempt is { Stage: ConnectionStage.Connecting } connecting && connecting.EndConnect(out _) is { } isConnected)
@@ -109,7 +119,7 @@ internal sealed class Connector
     /// <summary>Returns the time when <see cref="Step"/> must next run or a timer fires, capped at <paramref name="limit"/>.</summary>
     public TimeSpan NextDue(TimeSpan now, TimeSpan limit)
     {
-        if (_hasPassFailed)
+        if (_pass.HasFailed || CanResumePass)
             return now;
 
         TimeSpan next = Durations.Min(Durations.Min(limit, Silence.NextDue(now)), Attempt?.StageDeadline ?? _lookup?.Deadline);
@@ -122,19 +132,23 @@ internal sealed class Connector
     public void Succeeded(ServerConnection connection)
     {
         Renewal?.Connected(connection);
-        _candidates.Clear();
+        _pass.Candidates.Clear();
         _isOutageLogged = false;
+        _hasFailedAfterTls = false;
+        _turn.Release();
         _retry.PassEnded(null);
     }
 
     /// <summary>Records why a connection could not be used, and continues with the next address.</summary>
     public void Failed(ServerConnection connection, string reason, TimeSpan now)
     {
+        // A timeout counts too, because a server may delay its rejection for longer than the client waits.
+        _hasFailedAfterTls |= Tls is not null && connection.Stage == ConnectionStage.Handshaking;
         ClientCertificate? suspect = now < connection.StageDeadline ? connection.Certificate : null;
         if (suspect is not null && Renewal!.IsUnproven(suspect))
         {
             // The server may have rejected the new certificate, so try it again with the one that worked before.
-            _candidates.Insert(0, (connection.EndPoint, connection.Host, Tls!.Certificate!.Accepted));
+            _pass.Candidates.Insert(0, (connection.EndPoint, connection.Host, Tls!.Certificate!.Accepted));
         }
         else
         {
@@ -149,7 +163,7 @@ internal sealed class Connector
     /// <summary>Connects again, starting with the address of an earlier connection.</summary>
     public void Redial(ServerConnection connection, TimeSpan now)
     {
-        _candidates.Insert(0, (connection.EndPoint, connection.Host, null));
+        _pass.Candidates.Insert(0, (connection.EndPoint, connection.Host, null));
         if (_retry.AwaitsResult)
             TryNext(now);
         else
@@ -159,8 +173,8 @@ internal sealed class Connector
     /// <summary>Makes this the next address to try.</summary>
     public void Prefer(IPEndPoint endPoint, string host)
     {
-        _candidates.RemoveAll(candidate => candidate.EndPoint.Equals(endPoint));
-        _candidates.Insert(0, (endPoint, host, null));
+        _pass.Candidates.RemoveAll(candidate => candidate.EndPoint.Equals(endPoint));
+        _pass.Candidates.Insert(0, (endPoint, host, null));
     }
 
     /// <summary>Counts the current pass as failed, whatever its state. The retry pipeline decides when the next one starts.</summary>
@@ -172,14 +186,16 @@ internal sealed class Connector
 
         TakeAttempt()?.Dispose();
         _lookup = null;
-        _candidates.Clear();
+        _pass.IsPaused = false;
+        _pass.Candidates.Clear();
         Failures.Add("client", reason);
-        _hasPassFailed = _retry.AwaitsResult && !_retry.IsPassRequested;
+        _pass.HasFailed = _retry.AwaitsResult && !_retry.IsPassRequested;
         return true;
     }
 
     public void Stop()
     {
+        _turn.Release();
         TakeAttempt()?.Dispose();
         _retry.Stop();
         Renewal?.Stop();
@@ -189,7 +205,8 @@ internal sealed class Connector
 
     private void EndFailedPass()
     {
-        _hasPassFailed = false;
+        _pass.HasFailed = false;
+        _turn.Release();
         _session.SearchFailed();
         string tried = Failures.Describe();
         if (!_isOutageLogged)
@@ -200,18 +217,22 @@ internal sealed class Connector
 
     private void TryNext(TimeSpan now)
     {
+        _pass.IsPaused = _pass.HasAttemptsLeft && NeedsTurn && !_turn.TryTake();
+        if (_pass.IsPaused)
+            return;
+
         // The next handshake would close the session that the client presumes lost, which releases that session's locks. Postpone
         // connecting until the code that holds those locks has had time to stop.
         if (now < _session.MayCloseOldAt)
         {
-            _candidates.Clear();
+            _pass.Candidates.Clear();
             _retry.RequestPass();
             return;
         }
 
-        while (_candidates is [var (endPoint, host, certificate), ..])
+        while (_pass.Candidates is [var (endPoint, host, certificate), ..])
         {
-            _candidates.RemoveAt(0);
+            _pass.Candidates.RemoveAt(0);
             var connection = new ServerConnection(endPoint, host, _options.MaxReplySize, now + ServerTimeout) { Certificate = certificate };
             if (connection.BeginConnect())
             {
@@ -223,10 +244,10 @@ internal sealed class Connector
             connection.Dispose();
         }
 
-        if (_serversLeft-- > 0)
+        if (_pass.ServersLeft-- > 0)
             BeginLookup(Servers.Next(), now);
         else
-            _hasPassFailed = true;
+            _pass.HasFailed = true;
     }
 
     private void BeginLookup(ServerAddress server, TimeSpan now)
@@ -252,7 +273,7 @@ internal sealed class Connector
         IPAddress[] addresses = [.. _hosts.LastGood(lookup.Server.Host)];
         Random.Shared.Shuffle(addresses);
         foreach (IPAddress address in addresses)
-            _candidates.Add((new(address, lookup.Server.Port), lookup.Server.Host, null));
+            _pass.Candidates.Add((new(address, lookup.Server.Port), lookup.Server.Host, null));
         if (failure is not null)
             Failures.Add(lookup.Server.ToString(), failure);
         TryNext(_time.Clock.Now);
@@ -261,7 +282,7 @@ internal sealed class Connector
     // The TLS handshake has its own thread, because it reads certificate files and calls the application.
     private void BeginTls(ServerConnection connection, TlsSettings settings, TimeSpan now)
     {
-        bool hasSession = _session.State is SessionState.Connected or SessionState.Suspended;
+        bool hasSession = HasSession;
         connection.Enter(ConnectionStage.Securing, now + HandshakeTimeout);
         if (!HelperThread.TryStart("coordination tls", Handshake, out string? noThread))
             Abandon(connection, "TLS: " + noThread, now);

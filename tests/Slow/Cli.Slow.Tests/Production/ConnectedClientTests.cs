@@ -4,6 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
+[Collection(nameof(Exclusive))]
 public sealed class ConnectedClientTests : IAsyncDisposable
 {
     private const string Orders = "ensemble/apps/orders/orders.pem";
