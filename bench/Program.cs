@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Bench;
+using Coordination.Bench.Arrivals;
 using Coordination.Bench.Backup;
 using Coordination.Bench.Caching;
 using Coordination.Bench.Capacity;
@@ -35,6 +36,7 @@ stubServer.SetAction(arguments =>
 var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks page explains the method.")
 {
     FailuresCommand.Create(),
+    ArrivalsCommand.Create(),
     TlsCommand.Create(),
     StandaloneCommand.Create(),
     EnsembleCommand.Create(),

@@ -29,9 +29,9 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
     }
 
     /// <summary>DistributedLock.Redis. A durable server fsyncs every write.</summary>
-    public static LockSystem Redis(bool isDurable)
+    public static LockSystem Redis(bool isDurable, TimeSpan fsyncDelay = default)
     {
-        ServerProcess server = PeerServers.Redis(isDurable);
+        ServerProcess server = PeerServers.Redis(isDurable, fsyncDelay);
         return new LockSystem(server, () =>
         {
             var connection = ConnectionMultiplexer.Connect(server.EndPoint.ToString());

@@ -6,7 +6,7 @@ namespace Coordination.Bench.Locks;
 /// <summary>Starts Debian's Redis and PostgreSQL on loopback, with their data on the same disk as the other servers.</summary>
 internal static class PeerServers
 {
-    public static ServerProcess Redis(bool isDurable)
+    public static ServerProcess Redis(bool isDurable, TimeSpan fsyncDelay = default)
     {
         string directory = Directory.CreateTempSubdirectory("coordination-bench-redis-").FullName;
         string[] durability = isDurable ? ["--appendonly", "yes", "--appendfsync", "always"] : [];
@@ -14,7 +14,7 @@ internal static class PeerServers
             isDurable ? "Durable Redis" : "Redis",
             directory,
             ServerProcess.FreePort(),
-            port => new ProcessStartInfo("redis-server", ["--bind", "127.0.0.1", "--port", $"{port}", "--dir", directory, .. durability])));
+            port => FsyncDelay.Add(new("redis-server", ["--bind", "127.0.0.1", "--port", $"{port}", "--dir", directory, .. durability]), fsyncDelay)));
     }
 
     public static ServerProcess PostgreSql()

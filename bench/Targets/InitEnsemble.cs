@@ -53,9 +53,13 @@ internal sealed class InitEnsemble : IDisposable
     public static InitEnsemble Coordination(bool usesTls, params string[] settings) =>
         new(KnownServers.CoordinationName, usesTls, KnownServers.CoordinationCommand, usesTls ? settings : ["admin.enableServer=false", .. settings]);
 
+    /// <summary>Starts Coordination members with TLS and slow disks, without waiting for them.</summary>
+    public static InitEnsemble Coordination(TimeSpan fsyncDelay) =>
+        new(KnownServers.CoordinationName, usesTls: true, file => FsyncDelay.Add(KnownServers.CoordinationCommand(file), fsyncDelay), []);
+
     /// <summary>Starts Apache ZooKeeper members with the same files, without waiting for them.</summary>
-    public static InitEnsemble Apache() => new(
-        KnownServers.ApacheName, usesTls: true, KnownServers.ApacheCommand,
+    public static InitEnsemble Apache(TimeSpan fsyncDelay = default) => new(
+        KnownServers.ApacheName, usesTls: true, file => FsyncDelay.Add(KnownServers.ApacheCommand(file), fsyncDelay),
         ["serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", "admin.enableServer=false"]);
 
     /// <summary>Waits until every member serves, and returns the leader.</summary>

@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using Coordination.Bench.Load;
+
+namespace Coordination.Bench.Arrivals;
+
+/// <summary>
+/// Starts requests at a fixed rate, whether or not the earlier ones have ended. A request's latency counts from when it was due.
+/// </summary>
+internal sealed class ArrivalRun
+{
+    public const double LimitMilliseconds = 100;
+
+    private static long _lastId;
+
+    private readonly Lock _gate = new();
+    private readonly LatencyHistogram _latencies = new();
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private int _started;
+    private int _ended;
+    private int _late;
+
+    private ArrivalRun(int rate) => Rate = rate;
+
+    public int Rate { get; }
+
+    /// <summary>The requests that threw an exception or never ended.</summary>
+    public int Failed { get; private set; }
+
+    public string? FirstError { get; private set; }
+
+    public double P50 => _latencies.Percentile(0.5) / 1000;
+
+    public double P99 => _latencies.Percentile(0.99) / 1000;
+
+    /// <summary>The requests that ended per second, until the backlog was drained.</summary>
+    public double Throughput { get; private set; }
+
+    public bool Holds => Failed == 0 && P99 < LimitMilliseconds;
+
+    /// <param name="request">Makes one request, given a number that no other request has.</param>
+    /// <param name="stopsEarly">Whether to start no more requests once the p99 cannot meet the limit.</param>
+    public static ArrivalRun Measure(Func<long, Task> request, int rate, TimeSpan duration, bool stopsEarly)
+    {
+        var run = new ArrivalRun(rate);
+        int total = (int)(rate * duration.TotalSeconds);
+        while (run._started < total && !(stopsEarly && Volatile.Read(ref run._late) > total / 100))
+        {
+            TimeSpan due = TimeSpan.FromSeconds((double)run._started / rate);
+            if (due > run._clock.Elapsed)
+            {
+                Thread.Sleep(1);
+                continue;
+            }
+
+            run._started++;
+            _ = Task.Run(() => run.TimeAsync(request, due));
+        }
+
+        SpinWait.SpinUntil(() => Volatile.Read(ref run._ended) == run._started, (3 * duration) + TimeSpan.FromSeconds(5));
+        lock (run._gate)
+        {
+            run.Failed += run._started - run._ended;
+            run.Throughput = run._ended / run._clock.Elapsed.TotalSeconds;
+        }
+
+        return run;
+    }
+
+    private async Task TimeAsync(Func<long, Task> request, TimeSpan due)
+    {
+        string? error = null;
+        try
+        {
+            await request(Interlocked.Increment(ref _lastId));
+        }
+        catch (Exception e)
+        {
+            error = e.Message;
+        }
+
+        TimeSpan latency = _clock.Elapsed - due;
+        lock (_gate)
+        {
+            _latencies.Record((long)latency.TotalNanoseconds);
+            _late += latency.TotalMilliseconds >= LimitMilliseconds ? 1 : 0;
+            Failed += error is null ? 0 : 1;
+            FirstError ??= error;
+            _ended++;
+        }
+    }
+}

@@ -1,0 +1,148 @@
+using System.CommandLine;
+using Coordination.Bench.Locks;
+using Coordination.Bench.Native;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+using Coordination.Client;
+using Coordination.Recipes;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Coordination.Bench.Arrivals;
+
+/// <summary>
+/// <c>arrivals</c>: finds the highest rate at which one application's requests can arrive with a p99 under 100 ms and no failure. With
+/// <c>--rates</c> it measures those rates instead.
+/// </summary>
+internal sealed class ArrivalsCommand(string[] calls, int[] rates, TimeSpan duration, TimeSpan warmUp)
+{
+    private const int FirstRate = 2000;
+    private const int LowestRate = 30;
+
+    /// <summary>The search ends when the lowest rate that failed is at most this multiple of the highest rate that held.</summary>
+    private const double Precision = 1.15;
+
+    private static readonly string[] Systems = ["coordination", "apache", "redis"];
+
+    private readonly Table _table = new(
+        "Requests that arrive at a fixed rate", "System", "Added to each fsync, ms", "Call", "Requests/s", "p50, ms", "p99, ms", "Failed");
+
+    public static Command Create()
+    {
+        Option<string[]> systems = ListOption("--systems", "The servers to measure.", Systems).AcceptOnlyFromAmong(Systems);
+        Option<string[]> calls = ListOption("--calls", "What each request does. Redis runs only the lock.", RequestCalls.Lock)
+            .AcceptOnlyFromAmong(RequestCalls.Names);
+        Option<int[]> delays = ListOption("--delays", "Milliseconds to add to each fsync.", 0, 5);
+        Option<int[]> rates = ListOption<int>("--rates", "Requests per second. Without it, the command searches for the highest rate.");
+        var warmUp = new Option<double>("--warm-up") { Description = "Seconds of load before each call is measured.", DefaultValueFactory = _ => 20 };
+        Option<double> seconds = CommonOptions.Seconds(8);
+        Option<bool> jit = CommonOptions.Jit();
+        Option<bool> markdown = CommonOptions.Markdown();
+        var command = new Command("arrivals", "Measure requests that arrive at a fixed rate, on fast and slow disks.")
+        {
+            systems, calls, delays, rates, warmUp, seconds, jit, markdown,
+        };
+        command.SetAction(async (arguments, _) =>
+        {
+            if (!arguments.GetValue(jit))
+                KnownServers.UsePublished();
+            var run = new ArrivalsCommand(
+                arguments.GetValue(calls)!, arguments.GetValue(rates)!, TimeSpan.FromSeconds(arguments.GetValue(seconds)),
+                TimeSpan.FromSeconds(arguments.GetValue(warmUp)));
+            foreach (TimeSpan delay in arguments.GetValue(delays)!.Select(static delay => TimeSpan.FromMilliseconds(delay)))
+            {
+                foreach (string system in arguments.GetValue(systems)!)
+                    await (system == "redis" ? run.MeasureRedisAsync(delay) : run.MeasureSdkAsync(system == "apache", delay));
+            }
+
+            run._table.Show();
+            string section = arguments.GetValue(calls) is [RequestCalls.Lock] ? "arrivals" : "arrival-calls";
+            if (arguments.GetValue(markdown))
+                BenchmarkPage.Replace(section, $"Each rate ran for {arguments.GetValue(seconds)} s.", run._table);
+        });
+        return command;
+    }
+
+    private static Option<T[]> ListOption<T>(string name, string description, params T[] defaults) =>
+        new(name) { Description = description, AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => defaults };
+
+    /// <summary>Doubles or halves the rate, and then bisects. A rate fails only if it fails twice, so that one stall does not decide.</summary>
+    private static ArrivalRun Search(Func<int, ArrivalRun> measure)
+    {
+        ArrivalRun? held = null;
+        ArrivalRun? failed = null;
+        for (int rate = FirstRate; rate >= LowestRate && !(failed?.Rate <= held?.Rate * Precision);)
+        {
+            ArrivalRun run = measure(rate);
+            run = run.Holds ? run : measure(rate);
+            (held, failed) = run.Holds ? (run, failed) : (held, run);
+            rate = failed is null ? 2 * rate : ((held?.Rate ?? 0) + failed.Rate) / 2;
+        }
+
+        return held ?? failed!;
+    }
+
+    private async Task MeasureRedisAsync(TimeSpan delay)
+    {
+        using LockSystem redis = LockSystem.Redis(isDurable: true, delay);
+        LockClient client = redis.Connect();
+        await MeasureAsync(
+            [redis.Server.Name, $"{delay.TotalMilliseconds}", RequestCalls.Lock], [redis.Server],
+            id => RequestCalls.ReleaseAsync(client.AcquireAsync($"orders/{id}")));
+        client.Close();
+    }
+
+    private async Task MeasureSdkAsync(bool isApache, TimeSpan delay)
+    {
+        using InitEnsemble ensemble = isApache ? InitEnsemble.Apache(delay) : InitEnsemble.Coordination(delay);
+        ServerProcess leader = ensemble.AwaitLeader();
+        ServerProcess follower = ensemble.Servers.First(server => server != leader);
+        var services = new ServiceCollection();
+        services.AddCoordination(options =>
+        {
+            options.ConnectionString = follower.EndPoint.ToString();
+            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, ensemble.AuthoritiesFile, ensemble.CertificateFile);
+        }).AddCacheInvalidation("/invalidation").AddLocks();
+        await using ServiceProvider provider = services.BuildServiceProvider();
+
+        // This lock stands for the application's leadership, which no load may cost it.
+        await using IDistributedLockHandle leadership = await provider.GetRequiredService<ICoordinationClient>().CreateLock("/leader").AcquireAsync();
+        string name = isApache ? KnownServers.ApacheName : KnownServers.CoordinationName;
+        foreach (string call in calls)
+            await MeasureAsync([name, $"{delay.TotalMilliseconds}", call], ensemble.Servers, await RequestCalls.PrepareAsync(call, provider));
+        if (!await leadership.ConfirmAsync())
+            throw new InvalidOperationException($"The application lost its session on {name}.");
+    }
+
+    private async Task MeasureAsync(string[] row, IReadOnlyList<ServerProcess> servers, Func<long, Task> request)
+    {
+        using var warm = new CancellationTokenSource(warmUp);
+        long id = 0;
+        await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
+        {
+            while (!warm.IsCancellationRequested)
+                await Task.Run(() => request(Interlocked.Decrement(ref id)), CancellationToken.None);
+        }));
+
+        int[] processes = [Environment.ProcessId, .. servers.Select(static server => server.Id)];
+        ArrivalRun Measure(int rate)
+        {
+            double[] before = Array.ConvertAll(processes, ProcessUsage.CpuSecondsOf);
+            ArrivalRun run = ArrivalRun.Measure(request, rate, duration, stopsEarly: rates.Length == 0);
+            IEnumerable<string> cpu = processes.Select((process, i) => Table.Rounded(ProcessUsage.CpuSecondsOf(process) - before[i]));
+            Console.WriteLine($"{string.Join(", ", row)}, {rate}/s: p50 {run.P50:0} ms, p99 {run.P99:0} ms, served {run.Throughput:0}/s, "
+                + $"CPU seconds of the client and servers {string.Join(' ', cpu)}, {run.Failed} failed. {run.FirstError}");
+
+            // Let the cleanup after an overload end, so that it does not count against the next rate.
+            if (!run.Holds)
+                Thread.Sleep(1500);
+            return run;
+        }
+
+        // The arrivals have a thread of their own, so that they take none from the requests.
+        ArrivalRun[] runs = await Task.Factory.StartNew(
+            () => rates.Length == 0 ? [Search(Measure)] : Array.ConvertAll(rates, Measure),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        foreach (ArrivalRun run in runs)
+            _table.Add([.. row, Table.Number(run.Rate), Table.Rounded(run.P50), Table.Rounded(run.P99), $"{run.Failed}"]);
+    }
+}
