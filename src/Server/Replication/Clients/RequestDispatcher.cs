@@ -20,6 +20,15 @@ internal sealed class RequestDispatcher(
     private readonly Authenticator _authenticator = new(context, connections, replies);
     private readonly Queue<ClientLink> _deferred = new();
 
+    private enum StartOutcome
+    {
+        Started,
+        MustWait,
+
+        /// <summary>The request is answered like a read, for example because it is malformed.</summary>
+        NeedsNoLeader,
+    }
+
     /// <summary>Limits how many of one connection's queued reads are answered per event loop iteration; null for no limit.</summary>
     public IResponseBudget? ResponseBudget { get; set; }
 
@@ -169,27 +178,46 @@ internal sealed class RequestDispatcher(
             RespondInOrder(link, frame);
     }
 
-    /// <summary>Starts the write or sync at the head of the queue, if it can start now.</summary>
-    /// <returns>True if the request has started or must keep waiting. False if the caller must answer it like a read.</returns>
-    private bool StartQueued(ClientLink link, ReadOnlySpan<byte> frame)
+    /// <summary>Starts the write or sync at the head of the queue and those after it, so that the writes share an fsync.</summary>
+    /// <returns>True if the first request has started or must keep waiting. False if the caller must answer it like a read.</returns>
+    private bool StartQueued(ClientLink link, ReadOnlySpan<byte> first)
+    {
+        StartOutcome outcome = Start(link, position: 0, first);
+        if (outcome != StartOutcome.Started)
+            return outcome == StartOutcome.MustWait;
+
+        for (int position = 1; link.Queue.TryFindChange(ref position, out ReadOnlySpan<byte> frame); position++)
+        {
+            // The first request goes through the leader after this sync has arrived, so its completion proves all that the sync would.
+            JuteReader reader = context.ReaderOf(frame);
+            if (RequestHeader.Read(ref reader).Type == OpCode.Sync)
+                link.Queue.TreatAsRead(position);
+            else if (link.Queue.HasPendingSync || Start(link, position, frame) != StartOutcome.Started)
+                break;
+        }
+
+        return true;
+    }
+
+    private StartOutcome Start(ClientLink link, int position, ReadOnlySpan<byte> frame)
     {
         if (!serving.CanAcceptWrites || link.Session!.IsClosing)
-            return true;
+            return StartOutcome.MustWait;
 
         JuteReader reader = context.ReaderOf(frame);
         RequestHeader header = RequestHeader.Read(ref reader);
         switch (OperationTable.Find(header.Type))
         {
             case CloseSessionOperation when link.Session.IsLocal:
-                return false;
+                return StartOutcome.NeedsNoLeader;
             case WriteOperation when writes.UpgradeEndsEpoch(link, header.Type, reader):
-                return true;
+                return StartOutcome.MustWait;
             case WriteOperation write when writes.TryStart(link, header, write, ref reader, frame):
             case SyncOperation when syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]):
-                link.Queue.BeginWaiting(isSync: header.Type == OpCode.Sync);
-                return true;
+                link.Queue.BeginWaiting(position, isSync: header.Type == OpCode.Sync);
+                return StartOutcome.Started;
             default:
-                return false;
+                return StartOutcome.NeedsNoLeader;
         }
     }
 

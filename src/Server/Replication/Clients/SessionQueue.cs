@@ -52,8 +52,10 @@ internal sealed class SessionQueue
     /// <summary>Whether a write or a sync is in flight.</summary>
     public bool HasPending => _pending > 0;
 
+    public bool HasPendingSync => _pendingSyncs > 0;
+
     /// <summary>Whether a new write must be queued, because a sync is in flight or an earlier write or sync has not started yet.</summary>
-    public bool HoldsWrites => _pendingSyncs > 0 || _waitingChanges > 0;
+    public bool HoldsWrites => HasPendingSync || _waitingChanges > 0;
 
     /// <summary>Whether a new sync must be queued, because an earlier write or sync has not started yet.</summary>
     public bool HoldsSyncs => _waitingChanges > 0;
@@ -127,12 +129,35 @@ internal sealed class SessionQueue
         return frame;
     }
 
-    /// <summary>Marks the request that <see cref="TryPeekWaiting"/> returned as in flight.</summary>
-    public void BeginWaiting(bool isSync)
+    /// <summary>Finds the first write or sync that has not started, at or after a position. The oldest request has position 0.</summary>
+    public bool TryFindChange(ref int position, out ReadOnlySpan<byte> frame)
     {
-        Entry entry = _entries[_head];
+        for (; _waitingChanges > 0 && position < Count; position++)
+        {
+            if (At(position) is { Kind: EntryKind.WaitingChange } entry)
+            {
+                frame = entry.Frame.AsSpan(0, entry.Length);
+                return true;
+            }
+        }
+
+        frame = default;
+        return false;
+    }
+
+    /// <summary>Lets a sync that has not started be answered like a read, as soon as the requests before it are answered.</summary>
+    public void TreatAsRead(int position)
+    {
+        At(position) = At(position) with { Kind = EntryKind.Waiting };
+        _waitingChanges--;
+    }
+
+    /// <summary>Marks a waiting write or sync as in flight.</summary>
+    public void BeginWaiting(int position, bool isSync)
+    {
+        Entry entry = At(position);
         int length = isSync ? 0 : entry.Length;
-        _entries[_head] = new Entry(isSync ? EntryKind.Sync : EntryKind.Write, null, length, 0, ErrorCode.Ok, 0);
+        At(position) = new Entry(isSync ? EntryKind.Sync : EntryKind.Write, null, length, 0, ErrorCode.Ok, 0);
         _writeBytes += length;
         _pending++;
         if (isSync)
@@ -152,6 +177,8 @@ internal sealed class SessionQueue
         _pendingSyncs = 0;
         _writeBytes = 0;
     }
+
+    private ref Entry At(int position) => ref _entries[(_head + position) & (_entries.Length - 1)];
 
     private void Complete(EntryKind kind)
     {
@@ -178,7 +205,7 @@ internal sealed class SessionQueue
     {
         if (Count == _entries.Length)
             Grow();
-        _entries[(_head + Count) & (_entries.Length - 1)] = entry;
+        At(Count) = entry;
         Count++;
         Totals!.Outstanding++;
         Debug.Assert(Count == _pending + Waiting, "Each request is either in flight or waiting.");
@@ -199,7 +226,7 @@ internal sealed class SessionQueue
         int length = Math.Max(4, _entries.Length * 2);
         Entry[] larger = length > MaxKeptEntries ? ArrayPool<Entry>.Shared.Rent(length) : new Entry[length];
         for (int i = 0; i < Count; i++)
-            larger[i] = _entries[(_head + i) & (_entries.Length - 1)];
+            larger[i] = At(i);
         Replace(larger);
     }
 
