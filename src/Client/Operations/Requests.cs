@@ -65,8 +65,7 @@ internal static class Requests
     public static Call<GetAclRequest, GetAclResponse> GetAcl(string serverPath, ZnodePath path) =>
         new(OpCode.GetAcl, DisconnectRule.Resend, new(serverPath), path);
 
-    public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
-        new(OpCode.Sync, DisconnectRule.Resend, new(serverPath), path);
+    public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) => new SyncCall(serverPath, path);
 
     public static Call<ReconfigRequest, GetDataResponse> Reconfigure(ReconfigRequest request, ZnodePath path) =>
         new(OpCode.Reconfig, request.ExpectedConfigId == -1 ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, request, path);

@@ -13,6 +13,8 @@ internal sealed class PendingRequests
     private readonly Queue<TimeSpan> _pings = new();
     private int _lastXid;
 
+    public SyncOrder Syncs { get; } = new();
+
     public int Count => _inFlight.Count;
 
     public bool HasPings => _pings.Count > 0;
@@ -32,6 +34,7 @@ internal sealed class PendingRequests
     {
         request.SentAt = now;
         request.TimesSent++;
+        Syncs.Sent(request);
         _inFlight.Enqueue(request);
     }
 
@@ -58,7 +61,7 @@ internal sealed class PendingRequests
     }
 
     /// <summary>Removes the oldest request after its response has been parsed.</summary>
-    public void Remove() => _inFlight.Dequeue();
+    public void Remove() => Syncs.Answered(_inFlight.Dequeue());
 
     public void AddPing(TimeSpan now) => _pings.Enqueue(now);
 
@@ -71,6 +74,7 @@ internal sealed class PendingRequests
         PendingRequest[] requests = _inFlight.ToArray();
         _inFlight.Clear();
         _pings.Clear();
+        Syncs.Disconnected();
         return requests;
     }
 }

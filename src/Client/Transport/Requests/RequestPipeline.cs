@@ -46,13 +46,21 @@ internal sealed class RequestPipeline(
     /// <summary>The time at which the oldest queued request fails if there is still no connection.</summary>
     public TimeSpan? FirstTimeout => _queued.TryPeek(out PendingRequest? first) ? first.SendDeadline : null;
 
-    public void Enqueue(PendingRequest request) => _queued.Enqueue(request);
+    public void Enqueue(PendingRequest request)
+    {
+        _pending.Syncs.Queued(request);
+        _queued.Enqueue(request);
+    }
 
     /// <summary>Writes queued requests until the connection's output buffer is full, and a heartbeat if one is due.</summary>
     public void WriteDue(ServerConnection connection, TimeSpan now)
     {
-        while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryDequeue(out PendingRequest? request))
+        while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryPeek(out PendingRequest? request))
         {
+            if (_pending.Syncs.Holds(request))
+                break;
+
+            _queued.Dequeue();
             try
             {
                 if (!request.IsAbandoned)
