@@ -23,13 +23,27 @@ internal sealed class UpdateQueue
     private (ConnectionUnavailableException Error, long Arrivals)? _outage;
     private Znode? _written;
     private int _skippedReads;
+    private object? _lastBatch;
 
     private UpdateQueue(ICoordinationClient client, ZnodePath path) => (_client, _path) = (client, path);
 
+    /// <summary>Returns the batch of the path's newest update, if it has one. A call that joins it keeps the order of calls.</summary>
+    public static object? LastBatch(ICoordinationClient client, ZnodePath path)
+    {
+        Dictionary<ZnodePath, UpdateQueue> all = ClientState.Of(client).UpdateQueues;
+        lock (all)
+            return all.GetValueOrDefault(path)?._lastBatch;
+    }
+
     /// <summary>Runs an update after the client's earlier updates of the path have ended.</summary>
     /// <exception cref="ConnectionUnavailableException">This update, or one that it waited for, could not reach a server.</exception>
+    public static Task<T> RunAsync<T>(
+        ICoordinationClient client, ZnodePath path, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken) =>
+        RunAsync(client, path, batch: null, update, cancellationToken);
+
+    /// <summary>Runs an update that later calls can find with <see cref="LastBatch"/>.</summary>
     public static async Task<T> RunAsync<T>(
-        ICoordinationClient client, ZnodePath path, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
+        ICoordinationClient client, ZnodePath path, object? batch, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
     {
         Dictionary<ZnodePath, UpdateQueue> all = ClientState.Of(client).UpdateQueues;
         UpdateQueue? queue;
@@ -39,6 +53,7 @@ internal sealed class UpdateQueue
             if (!all.TryGetValue(path, out queue))
                 all.Add(path, queue = new(client, path));
             queue._callers++;
+            queue._lastBatch = batch;
             arrival = Interlocked.Increment(ref queue._arrivals);
         }
 
@@ -66,6 +81,9 @@ internal sealed class UpdateQueue
         _skippedReads = written is null ? 0 : _skippedReads + 1;
         return written is null ? _client.TryGetAsync(_path, cancellationToken) : new(written);
     }
+
+    /// <summary>Makes the next <see cref="ReadAsync"/> ask the server.</summary>
+    public void ForgetWritten() => _written = null;
 
     /// <summary>Keeps the result of a successful write for the next update. The data is copied, because the caller may own it.</summary>
     public void Wrote(ReadOnlyMemory<byte> data, ZnodeStat stat) => _written = new(_path, data.ToArray(), stat);

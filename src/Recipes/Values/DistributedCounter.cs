@@ -19,7 +19,14 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     public async ValueTask<CounterResult> AddAsync(long delta, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        return await UpdateQueue.RunAsync(context.Client, path, queue => AddExclusiveAsync(queue, delta, cancellationToken), cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        var last = UpdateQueue.LastBatch(context.Client, path) as AdditionBatch;
+        if (last?.Layout == layout && last.TryJoin(delta, cancellationToken) is { } position)
+            return await last.WaitAsync(position, cancellationToken);
+
+        var batch = new AdditionBatch(layout, delta, cancellationToken);
+        _ = batch.CompleteAsync(() => UpdateQueue.RunAsync(context.Client, path, batch, queue => AddExclusiveAsync(queue, batch), batch.Abandoned));
+        return await batch.WaitAsync(0, cancellationToken);
     }
 
     public async ValueTask SetAsync(long value, CancellationToken cancellationToken = default)
@@ -41,8 +48,12 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
         }
     }
 
-    private async Task<CounterResult> AddExclusiveAsync(UpdateQueue queue, long delta, CancellationToken cancellationToken)
+    private async Task<CounterResult?[]> AddExclusiveAsync(UpdateQueue queue, AdditionBatch batch)
     {
+        // The last caller to join may have seen a newer state than the previous update wrote.
+        batch.Close();
+        queue.ForgetWritten();
+        CancellationToken cancellationToken = batch.Abandoned;
         Addition? unknown = null;
         while (true)
         {
@@ -51,28 +62,33 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             {
                 Znode? znode = await queue.ReadAsync(cancellationToken);
                 long before = Read(znode);
-                addition = new(znode, before, checked(before + delta));
+                addition = new(znode, before, batch.AddTo(before));
                 if (unknown is not null && !addition.HasSameBasisAs(unknown))
                 {
                     if (addition.MayShow(unknown))
-                        return unknown.Result(CounterOutcome.Unknown);
+                        return unknown.AsUnknown();
                     unknown = null;
                 }
 
-                ReadOnlyMemory<byte> data = Write(addition.After);
+                // A repeated write must have the same sum, even if a caller has canceled, because either of the writes can be applied.
+                addition = unknown ?? addition;
+                if (addition.After is not { } after)
+                    return addition.Parts;
+
+                ReadOnlyMemory<byte> data = Write(after);
                 if (await TryWriteAsync(znode, data, cancellationToken) is { } stat)
                 {
                     queue.Wrote(data, stat);
-                    return addition.Result(CounterOutcome.Applied);
+                    return addition.Parts;
                 }
             }
             catch (OutcomeUnknownException) when (addition is not null)
             {
                 unknown ??= addition;
             }
-            catch (Exception e) when (unknown is not null && (e is CoordinationException or OverflowException || RetryRules.IsUnavailable(e)))
+            catch (Exception e) when (unknown is not null && (e is CoordinationException || RetryRules.IsUnavailable(e)))
             {
-                return unknown!.Result(CounterOutcome.Unknown);
+                return unknown!.AsUnknown();
             }
         }
     }
@@ -98,9 +114,12 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     /// <summary>One attempt to add.</summary>
     /// <param name="Basis">The znode that was read, or null if it does not exist.</param>
     /// <param name="Before">The value that was read.</param>
-    /// <param name="After">The value to write.</param>
-    private sealed record Addition(Znode? Basis, long Before, long After)
+    /// <param name="Parts">The result for each caller of the batch.</param>
+    private sealed record Addition(Znode? Basis, long Before, CounterResult?[] Parts)
     {
+        /// <summary>The value to write, or null if there is nothing to add.</summary>
+        public long? After => Array.FindLast(Parts, static part => part is not null)?.After;
+
         /// <summary>
         /// Whether both attempts read the same version of the znode. Repeating the write is then safe, because only one write can succeed
         /// on that version.
@@ -116,6 +135,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             || Basis.Stat.Version != (earlier.Basis is { } basis ? unchecked(basis.Stat.Version + 1) : 0)
             || (earlier.Basis is not null && earlier.Basis.Stat.Czxid != Basis.Stat.Czxid);
 
-        public CounterResult Result(CounterOutcome outcome) => new(outcome, Before, After);
+        public CounterResult?[] AsUnknown() =>
+            Array.ConvertAll(Parts, static part => part is { } result ? result with { Outcome = CounterOutcome.Unknown } : part);
     }
 }

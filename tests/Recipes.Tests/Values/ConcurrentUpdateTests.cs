@@ -30,7 +30,7 @@ public sealed class ConcurrentUpdateTests
         Assert.Equal(Enumerable.Range(1, 100).Select(static n => (long)n), (await Task.WhenAll(calls).WaitAsync(Hang.Limit)).Order());
 
         // Subtract the reads that set a watch, because they are not part of an update.
-        Assert.InRange(log.Requests.Count - log.Watches.Count, 100, 200);
+        Assert.InRange(log.Requests.Count - log.Watches.Count, Math.Max(1, updates), 200);
     }
 
     [Fact]
@@ -96,6 +96,68 @@ public sealed class ConcurrentUpdateTests
 
         await Assert.ThrowsAsync<OverflowException>(() => overflowing);
         Assert.Equal((1, 3), ((await first).Value, (await last).Value));
+    }
+
+    [Fact]
+    public async Task Additions_that_wait_share_one_write_and_get_their_own_results()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        var resume = new TaskCompletionSource();
+        client.Before = (_, _, token) => resume.Task.WaitAsync(token);
+        await LeaveTestContext();
+        Task<CounterResult>[] calls = [.. Enumerable.Range(0, 1000).Select(_ => client.CreateCounter(Path).AddAsync(2).AsTask())];
+
+        resume.SetResult();
+
+        Assert.Equal(Enumerable.Range(0, 1000).Select(static n => new CounterResult(CounterOutcome.Applied, 2 * n, (2 * n) + 2)), await Task.WhenAll(calls));
+        Assert.Equal(1, (await client.ExistsAsync(Path))?.Version);
+    }
+
+    [Fact]
+    public async Task An_addition_does_not_overtake_an_update()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        IDistributedCounter counter = client.CreateCounter(Path);
+        await using ISharedValue<long> value = client.CreateSharedLongCount(Path);
+        var resume = new TaskCompletionSource();
+        client.Before = (_, _, token) => resume.Task.WaitAsync(token);
+        await LeaveTestContext();
+        Task[] calls =
+            [counter.AddAsync(1).AsTask(), counter.AddAsync(2).AsTask(), value.UpdateAsync(static n => n * 10).AsTask(), counter.AddAsync(4).AsTask()];
+
+        resume.SetResult();
+        await Task.WhenAll(calls);
+
+        Assert.Equal(34, await counter.GetAsync());
+    }
+
+    [Fact]
+    public async Task A_shared_write_is_not_applied_twice_if_a_caller_cancels_between_two_lost_attempts()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        IDistributedCounter counter = client.CreateCounter(Path);
+        var resume = new TaskCompletionSource();
+        using var cancel = new CancellationTokenSource();
+        int sets = 0;
+        client.Before = async (step, path, token) =>
+        {
+            await resume.Task.WaitAsync(token);
+            if (step != "set" || ++sets > 1)
+                return;
+            await cancel.CancelAsync();
+            throw new OutcomeUnknownException("The request was lost.", path);
+        };
+        client.After = (step, path, _) => step == "set" && sets == 2 ? throw new OutcomeUnknownException("The reply was lost.", path) : Task.CompletedTask;
+        await LeaveTestContext();
+        Task<CounterResult>[] calls = [counter.AddAsync(1).AsTask(), counter.AddAsync(10, cancel.Token).AsTask(), counter.AddAsync(100).AsTask()];
+
+        resume.SetResult();
+
+        Assert.Equal(new CounterResult(CounterOutcome.Unknown, 11, 111), await calls[2]);
+        Assert.Equal(111, await counter.GetAsync());
     }
 
     private static ConfiguredTaskAwaitable LeaveTestContext() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
