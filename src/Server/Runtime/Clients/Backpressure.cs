@@ -13,8 +13,8 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
 {
     private readonly List<ConnectedClient> _stalled = [];
 
-    /// <summary>Clients that had requests read in this loop iteration and then hit the limit on bytes in flight.</summary>
-    private readonly List<ConnectedClient> _admittedWriters = [];
+    /// <summary>Clients that had requests read in this loop iteration and then hit a limit that all clients share.</summary>
+    private readonly HashSet<ConnectedClient> _admittedWriters = [];
 
     /// <summary>The bytes of log entries that were waiting to be written to disk when this event loop iteration began.</summary>
     public int BytesToLog { get; set; }
@@ -45,7 +45,9 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     /// <summary>Records that requests were read from a client before it was stalled, for <see cref="RotateWriters"/>.</summary>
     public void MarkServed(ConnectedClient client)
     {
-        if (replica.BytesInFlight >= limits.MaxBytesInFlight)
+        // The one request that a throttled connection may always have does not use up its turn.
+        bool usedRequestLimit = client.Link.Outstanding > 1 && IsThrottled(client.Link);
+        if (usedRequestLimit || replica.BytesInFlight >= limits.MaxBytesInFlight)
             _admittedWriters.Add(client);
     }
 
@@ -55,12 +57,11 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     /// </summary>
     public void RotateWriters()
     {
-        foreach (ConnectedClient client in _admittedWriters)
-        {
-            if (_stalled.Remove(client))
-                _stalled.Add(client);
-        }
+        if (_admittedWriters.Count == 0)
+            return;
 
+        _stalled.RemoveAll(_admittedWriters.Contains);
+        _stalled.AddRange(_admittedWriters.Where(static client => client.IsStalled));
         _admittedWriters.Clear();
     }
 

@@ -37,8 +37,11 @@ internal sealed record TrafficLimits
     /// <summary>The budget that lowers <see cref="MaxTotalUnread"/> while the rest of the memory is in use, or null.</summary>
     public MemoryBudget? UnreadBudget { get; init; }
 
-    /// <summary>The most reads that may be queued on one connection while they wait for its earlier writes.</summary>
-    public int MaxWaitingReads { get; init; } = 128;
+    /// <summary>
+    /// The most reads that may be queued on one connection while they wait for its earlier writes. Each lock has two such reads, so this
+    /// limits how many locks of a session can share an fsync.
+    /// </summary>
+    public int MaxWaitingReads { get; init; } = 512;
 
     /// <summary>The most request bytes of the reads that are queued on one connection while they wait for its earlier writes.</summary>
     public int MaxWaitingBytes { get; init; } = 256 << 10;

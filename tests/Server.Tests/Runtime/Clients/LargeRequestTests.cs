@@ -141,6 +141,42 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
+    public void A_client_with_a_backlog_does_not_limit_another_to_one_write_per_fsync()
+    {
+        using TrafficDriver server = new(new TrafficLimits { MaxOutstanding = 20 });
+        ScriptedConnection[] writers = Connect(server, 2);
+        server.AutoPersist = false;
+        writers[0].Arrive([.. Enumerable.Repeat(SmallWrite, 100).SelectMany(static frame => frame)]);
+        server.RunAll();
+        writers[1].Arrive([.. Enumerable.Repeat(SmallWrite, 15).SelectMany(static frame => frame)]);
+        server.RunAll();
+
+        for (int fsyncs = 0; fsyncs < 2; fsyncs++)
+        {
+            server.Persist();
+            server.RunAll();
+        }
+
+        Assert.Equal(0, writers[1].Unconsumed);
+    }
+
+    [Fact]
+    public void Two_hundred_writes_that_are_each_followed_by_a_read_share_one_fsync()
+    {
+        using TrafficDriver server = new(new TrafficLimits());
+        ScriptedConnection client = server.Connect();
+        server.AutoPersist = false;
+        byte[] pair = [.. SmallWrite, .. Frame(OpCode.GetChildren2, new GetChildren2Request("/", false))];
+        for (int i = 0; i < 200; i++)
+        {
+            client.Arrive(pair);
+            server.RunAll();
+        }
+
+        Assert.Equal(400, server.Replica.Statistics.Outstanding);
+    }
+
+    [Fact]
     public void Large_requests_are_buffered_in_arrival_order_and_wait_once_MaxReceivingBytes_is_reached()
     {
         using TrafficDriver server = new(new TrafficLimits { MaxReceivingBytes = 2 * LargeWrite.Length });
