@@ -49,7 +49,9 @@ internal sealed class Fixtures(string output)
 
         await Content.WriteZnodesAsync(client, "/in-log");
         await Content.WriteRecipesAsync(client);
-        using IDisposable application = await HostedContent.WriteAsync(client, server.ConnectionString);
+        DirectoryInfo recovery = Directory.CreateTempSubdirectory("recovery-");
+        using IDisposable application = await HostedContent.WriteAsync(client, server.ConnectionString, recovery.FullName);
+        await KeepRecoveryFileAsync(recovery, server.ConnectionString);
         await OrleansRows.WriteAsync(client);
         await WriteProtectedTextAsync(server.ConnectionString);
         await WriteFallbackFileAsync(server.ConnectionString);
@@ -230,6 +232,19 @@ internal sealed class Fixtures(string output)
         await WaitAsync(() => File.Exists(file));
     }
 
+    private async Task KeepRecoveryFileAsync(DirectoryInfo recovery, string connectionString)
+    {
+        await WaitAsync(() => recovery.GetFiles() is [{ Length: > 0 }]);
+
+        // File.Copy would fail, because the running client has locked the file.
+        using Process copy = Process.Start("cp", ["-r", recovery.FullName, Path.Combine(output, "recovery")]);
+        await copy.WaitForExitAsync();
+        if (copy.ExitCode != 0)
+            throw new IOException("Cannot copy the recovery file.");
+        recovery.Delete(recursive: true);
+        await File.WriteAllLinesAsync(Expected("recovery.servers.txt"), [connectionString]);
+    }
+
     private string Expected(string file) => Path.Combine(output, "expected", file);
 
     /// <summary>
@@ -244,7 +259,7 @@ internal sealed class Fixtures(string output)
             await Task.Delay(20, timeout.Token);
     }
 
-    private static int[] FreePorts(int count)
+    public static int[] FreePorts(int count)
     {
         List<TcpListener> listeners = [.. Enumerable.Range(0, count).Select(static _ => new TcpListener(IPAddress.Loopback, 0))];
         listeners.ForEach(static listener => listener.Start());

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Recipes;
+using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +12,7 @@ namespace Coordination.ReleaseData;
 internal static class HostedContent
 {
     /// <returns>The running application. Its ephemeral znodes are stored if the server is killed first.</returns>
-    public static async Task<IHost> WriteAsync(ICoordinationClient client, string connectionString)
+    public static async Task<IHost> WriteAsync(ICoordinationClient client, string connectionString, string recoveryDirectory)
     {
         var writer = new ConfigurationWriter(client, "/settings") { Author = "pricing" };
         await writer.SetAsync("Prices:Vat", "19", "First rate");
@@ -20,7 +21,11 @@ internal static class HostedContent
         await writer.RemoveAsync("Prices:Currency");
 
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
-        builder.Services.Configure<CoordinationOptions>(static options => options.SessionTimeout = TimeSpan.FromMinutes(10));
+        builder.Services.Configure<CoordinationOptions>(options =>
+        {
+            options.SessionTimeout = TimeSpan.FromMinutes(10);
+            options.RecoveryDirectory = recoveryDirectory;
+        });
         builder.AddCoordination(connectionString)
             .AddConfiguration("/settings")
             .AddCacheInvalidation("/cache")
@@ -49,6 +54,25 @@ internal static class HostedContent
         await jobs.PauseAsync("cleanup");
         await (await ConfigurationRollout.BeginAsync(client, new CoordinationConfigurationSource { Root = "/settings" })).WaitAsync(Hang.Limit);
         return host;
+    }
+
+    /// <summary>Records a fallback file with a changed key and an added key, from which no options were created.</summary>
+    public static async Task WriteUncheckedFallbackAsync(string file)
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using var client = CoordinationClient.Create(server.ConnectionString);
+        var writer = new ConfigurationWriter(client, "/config");
+        await writer.SetAsync("Prices:Vat", "19");
+
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
+        builder.AddCoordination(server.ConnectionString).AddConfiguration("/config", source => source.FallbackFile = file);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+
+        await writer.SetAsync("Prices:Vat", "500");
+        await writer.SetAsync("Prices:Currency", "EUR");
+        await WaitAsync(async () => File.Exists(file) && (await File.ReadAllTextAsync(file)).Contains("EUR", StringComparison.Ordinal));
+        await host.StopAsync();
     }
 
     private static async Task WaitAsync(Func<Task<bool>> condition)

@@ -21,4 +21,10 @@ await fixtures.WriteEmbeddedEnsembleAsync();
 await fixtures.WriteRepairAsync();
 await new ToolFiles(Path.Combine(output, "init")).WriteEnsembleAsync();
 await new ToolFiles(Path.Combine(output, "secured")).WriteApplicationsAsync();
+await new ToolFiles(Path.Combine(output, "replacement")).WriteReplacementAsync();
+await HostedContent.WriteUncheckedFallbackAsync(Path.Combine(output, "fallback-previous.json"));
+
+// The tool hides its keys from Git, but the tests need them.
+foreach (string file in Directory.GetFiles(output, ".gitignore", SearchOption.AllDirectories))
+    File.Delete(file);
 return 0;

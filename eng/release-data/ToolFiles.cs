@@ -35,12 +35,37 @@ internal sealed class ToolFiles(string directory)
         await Fixtures.HideDirectoryAsync(directory, "*");
     }
 
-    /// <summary>Records a server's data and the folder of <c>init</c>, with two applications, a person and a revoked certificate.</summary>
-    public async Task WriteApplicationsAsync()
+    /// <summary>Records a server's data and the folder of <c>init</c>, with two applications, two people and a revoked certificate.</summary>
+    public Task WriteApplicationsAsync() => WriteSecuredAsync(async administer =>
+    {
+        await administer("app add orders --service checkout --max-znodes 1000");
+        string added = await administer("app add billing --json");
+        await File.WriteAllTextAsync(Path.Combine(directory, "billing-added.json"), added.Replace(directory, "{directory}", StringComparison.Ordinal));
+        await administer("config set Vat 19 --app orders");
+        await administer("cert issue ann --read-only");
+        await administer("cert issue bob --full --app billing");
+        File.Copy(InEnsemble("apps/orders/orders.pem"), Path.Combine(directory, "revoked.pem"));
+        await administer("cert renew orders");
+        await administer("cert revoke orders --previous --yes");
+    });
+
+    /// <summary>Records an application and a backup job after the first two steps of a replacement of the authorities.</summary>
+    public Task WriteReplacementAsync() => WriteSecuredAsync(async administer =>
+    {
+        await administer("app add orders");
+        await administer("cert issue nightly --backup");
+        foreach (string file in (string[])["authority/members.pem", "authority/clients.pem", "apps/orders/orders.pem"])
+            File.Copy(InEnsemble(file), Path.Combine(directory, $"old-{Path.GetFileName(file)}"));
+        await administer("authority start --wait 1m");
+        await administer("authority issue --wait 1m");
+    });
+
+    /// <param name="fill">Receives a function that runs a command as the administrator and returns its output.</param>
+    private async Task WriteSecuredAsync(Func<Func<string, Task<string>>, Task> fill)
     {
         Directory.CreateDirectory(directory);
         await RunAsync("init");
-        string folder = Path.Combine(directory, "ensemble");
+        int adminPort = Fixtures.FreePorts(1)[0];
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new()
         {
             DataDirectory = Path.Combine(directory, "data"),
@@ -48,32 +73,31 @@ internal sealed class ToolFiles(string directory)
             {
                 options.LogPreallocation = 4096;
                 options.EnforceQuota = true;
-                options.Tls.Port = 0;
-                options.Tls.KeyStore.Location = Path.Combine(folder, "member-1/member.pem");
-                options.Tls.TrustStore.Location = Path.Combine(folder, "member-1/clients-ca.pem");
+                (options.Tls.Port, options.Admin.Port) = (0, adminPort);
+                options.Tls.KeyStore.Location = options.QuorumTls.KeyStore.Location = InEnsemble("member-1/member.pem");
+                options.Tls.TrustStore.Location = InEnsemble("member-1/clients-ca.pem");
+                options.Security.SuperUserTrustStore = options.QuorumTls.TrustStore.Location = InEnsemble("member-1/members-ca.pem");
+                options.Tls.ReloadCertificates = options.QuorumTls.ReloadCertificates = true;
+                options.Admin.ForceHttps = options.Admin.RequireClientCertificate = true;
+                options.Admin.Users = ["super"];
                 options.Security.SuperSubject = "CN=admin";
                 options.Security.InheritAcls = true;
             },
         });
 
-        await AdministerAsync("app add orders --service checkout --max-znodes 1000");
-        await AdministerAsync("app add billing");
-        await AdministerAsync("config set Vat 19 --app orders");
-        await AdministerAsync("cert issue ann --read-only");
-        File.Copy(Path.Combine(folder, "apps/orders/orders.pem"), Path.Combine(directory, "revoked.pem"));
-        await AdministerAsync("cert renew orders");
-        await AdministerAsync("cert revoke orders --previous --yes");
+        await fill(command => RunAsync($"{command} --context ensemble/context.json --server 127.0.0.1:{server.SecurePort} --admin 127.0.0.1:{adminPort}"));
         await server.KillAsync();
-        await Fixtures.HideDirectoryAsync(folder, "*");
-
-        Task AdministerAsync(string command) => RunAsync($"{command} --context ensemble/context.json --server 127.0.0.1:{server.SecurePort}");
+        await Fixtures.HideDirectoryAsync(InEnsemble(""), "*");
     }
 
-    private async Task RunAsync(string arguments)
+    private string InEnsemble(string file) => Path.Combine(directory, "ensemble", file);
+
+    private async Task<string> RunAsync(string arguments)
     {
         ProcessStartInfo start = new("dotnet", [Path.Combine(AppContext.BaseDirectory, "tool", "Coordination.Cli.dll"), .. arguments.Split(' ')])
         {
             WorkingDirectory = directory,
+            RedirectStandardOutput = true,
         };
 
         // Remove inherited COORDINATION_ variables, which would override the context and could point to another server.
@@ -82,8 +106,10 @@ internal sealed class ToolFiles(string directory)
         start.Environment["COORDINATION_CONFIG_DIR"] = directory;
         start.Environment["COORDINATION_PASSWORD"] = RecordedState.SuperPassword;
         using Process tool = Process.Start(start)!;
+        string output = await tool.StandardOutput.ReadToEndAsync();
         await tool.WaitForExitAsync();
         if (tool.ExitCode != 0)
             throw new InvalidOperationException($"'coordination {arguments}' failed with exit code {tool.ExitCode}.");
+        return output;
     }
 }

@@ -19,6 +19,9 @@ public enum MemberKind
     /// <summary>The Coordination server of release 0.2.0. Only the full suite builds it.</summary>
     ThirdRelease,
 
+    /// <summary>The Coordination server of release 0.3.0. Only the full suite builds it.</summary>
+    FourthRelease,
+
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

@@ -71,6 +71,7 @@ public static class ServerProgram
         MemberKind.Released => "0.1.0",
         MemberKind.SecondRelease => "0.1.1",
         MemberKind.ThirdRelease => "0.2.0",
+        MemberKind.FourthRelease => "0.3.0",
         _ => ReleasedFiles.Latest,
     };
 

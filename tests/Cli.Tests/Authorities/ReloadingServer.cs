@@ -21,12 +21,19 @@ internal sealed class ReloadingServer(SecuredServer secured, FakeTimeProvider ti
     {
         var tool = new TestTool();
         await tool.SucceedAsync("init");
+        return await OpenAsync(tool, dataDirectory: null, outsideRoot, restrictsSuperuser);
+    }
+
+    /// <summary>Starts from the tool's existing folder <c>ensemble</c>, and takes ownership of the tool.</summary>
+    public static async Task<ReloadingServer> OpenAsync(TestTool tool, string? dataDirectory, string outsideRoot = "", bool restrictsSuperuser = true)
+    {
         Copy(tool, "ensemble/member-1", "host");
         await File.AppendAllTextAsync(tool.Directory.Combine("host/clients-ca.pem"), outsideRoot, CurrentTest.Cancellation);
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         int adminPort = LoopbackPort.Free();
         var secured = new SecuredServer(tool, await EmbeddedServer.StartAsync(new()
         {
+            DataDirectory = dataDirectory,
             TimeProvider = time,
             Configure = options =>
             {

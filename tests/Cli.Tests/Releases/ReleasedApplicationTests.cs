@@ -15,6 +15,8 @@ public sealed class ReleasedApplicationTests
 {
     public static TheoryData<string> Releases => [.. ReleasedFiles.Since("0.3.0")];
 
+    public static TheoryData<string> ReleasesWithConfinementAndDefaultQuotas => [.. ReleasedFiles.Since("0.4.0")];
+
     [Theory]
     [MemberData(nameof(Releases))]
     public async Task Applications_people_and_revocations_from_an_earlier_release_keep_their_effect(string release)
@@ -24,7 +26,8 @@ public sealed class ReleasedApplicationTests
         foreach (string file in (string[])["ensemble/apps/orders/orders.pem", "ensemble/people/ann/ann.pem", "revoked.pem"])
             Recertify(copy.Combine(file), server);
 
-        Assert.Equal(["billing /apps/billing ", "orders /apps/orders 1000"], await RowsAsync(server, "app list", "name", "root", "maxZnodes"));
+        string[] applications = await RowsAsync(server, "app list", "name", "root", "maxZnodes");
+        Assert.Equal([$"billing /apps/billing {RecordedDefaultLimit(release)}", "orders /apps/orders 1000"], applications);
         Assert.Contains("checkout", (await server.SucceedAsync("app list")).Output, StringComparison.Ordinal);
         string revokedKey = KnownCertificate.OfPem(await File.ReadAllTextAsync(copy.Combine("revoked.pem"))).Key;
         string[] certificates = await RowsAsync(server, "cert list", "name", "state", "key");
@@ -46,6 +49,43 @@ public sealed class ReleasedApplicationTests
         List<KnownCertificate> undone = new RevocationFiles(ReleasedFiles.PathOf(release, "secured", "ensemble", "revoked")).FindUndone([]);
 
         Assert.Equal(revoked.IsValid ? revoked : null, undone.SingleOrDefault());
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithConfinementAndDefaultQuotas))]
+    public async Task A_person_confined_by_an_earlier_release_stays_confined_and_is_removed_with_the_application(string release)
+    {
+        using TempDirectory copy = ReleasedFiles.Copy(release, "secured");
+        await using SecuredServer server = await SecuredServer.StartAsync(dataDirectory: copy.Combine("data"));
+        Recertify(copy.Combine("ensemble/people/bob/bob.pem"), server);
+
+        await server.SucceedAsync("app add stock", "create /apps/billing/note --tls-cert bob.pem");
+        await server.DenyAsync("ls /apps/orders --tls-cert bob.pem", "ls /apps/stock --tls-cert bob.pem");
+
+        await server.SucceedAsync("app remove billing --yes");
+        Assert.DoesNotContain("CN=bob", (await server.SucceedAsync("acl get /apps/billing")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithConfinementAndDefaultQuotas))]
+    public async Task Only_the_default_quota_from_an_earlier_release_yields_to_a_nested_quota(string release)
+    {
+        using TempDirectory copy = ReleasedFiles.Copy(release, "secured");
+        await using SecuredServer server = await SecuredServer.StartAsync(dataDirectory: copy.Combine("data"));
+        await server.SucceedAsync("create /apps/billing/cache");
+
+        await server.ExpectAsync("quota set /apps/billing/cache --count 5", ExitCodes.Success, "default limit of /apps/billing no longer applies");
+        await server.ExpectAsync("quota set /apps/orders/config --count 5", ExitCodes.Conflict, "cannot be nested");
+    }
+
+    /// <summary>The limit depends on the memory of the machine that recorded the release.</summary>
+    private static string RecordedDefaultLimit(string release)
+    {
+        if (release == "0.3.0")
+            return "";
+
+        using var added = JsonDocument.Parse(File.ReadAllText(ReleasedFiles.PathOf(release, "secured", "billing-added.json")));
+        return added.RootElement.GetProperty("defaultLimit").GetProperty("znodes").GetRawText();
     }
 
     private static async Task<string[]> RowsAsync(SecuredServer server, string command, params string[] fields) =>

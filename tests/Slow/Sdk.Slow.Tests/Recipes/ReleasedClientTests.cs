@@ -55,4 +55,6 @@ public abstract class ReleasedClientTests(string release)
     public sealed class SecondRelease() : ReleasedClientTests("0.1.1");
 
     public sealed class ThirdRelease() : ReleasedClientTests("0.2.0");
+
+    public sealed class FourthRelease() : ReleasedClientTests("0.3.0");
 }

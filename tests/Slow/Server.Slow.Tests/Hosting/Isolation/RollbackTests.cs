@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(MemberKind.LatestRelease, false)]
     [InlineData(MemberKind.LatestRelease, true)]
+    [InlineData(MemberKind.FourthRelease, true)]
     [InlineData(MemberKind.ThirdRelease, true)]
     [InlineData(MemberKind.SecondRelease, false)]
     [InlineData(MemberKind.SecondRelease, true)]
@@ -16,6 +17,7 @@ public sealed class RollbackTests
 
     [Theory]
     [InlineData(MemberKind.LatestRelease)]
+    [InlineData(MemberKind.FourthRelease)]
     [InlineData(MemberKind.ThirdRelease)]
     [InlineData(MemberKind.SecondRelease)]
     public Task An_ensemble_created_by_this_build_can_be_downgraded_to_an_earlier_release_and_upgraded_again(MemberKind release) =>

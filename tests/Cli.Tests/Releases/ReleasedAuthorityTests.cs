@@ -1,0 +1,90 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Cli.Certificates;
+using Coordination.Cli.Tests.Applications;
+using Coordination.Cli.Tests.Authorities;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Tests.Releases;
+
+/// <summary>Opens <c>replacement/</c> in tests/Releases, which eng/release-data/ToolFiles.cs wrote.</summary>
+public sealed class ReleasedAuthorityTests
+{
+    private static readonly string[] AuthorityFiles =
+        ["old-members.pem", "old-clients.pem", "ensemble/authority/members.pem", "ensemble/authority/clients.pem"];
+
+    public static TheoryData<string> Releases => [.. ReleasedFiles.Since("0.4.0")];
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_replacement_that_an_earlier_release_began_can_be_finished(string release)
+    {
+        using TempDirectory copy = ReleasedFiles.Copy(release, "replacement");
+        await using ReloadingServer host = await OpenAsync(copy);
+        SecuredServer server = host.Secured;
+        Assert.Equal("switch", (await server.SucceedAsync("authority status --json")).Json.GetProperty("next").GetString());
+        Assert.True(await server.AcceptsAsync("old-orders.pem"));
+
+        // Without --force, the step could stop for the connection above while it is closing.
+        await host.StepAsync("authority switch --force --yes");
+        await host.StepAsync("authority finish --force");
+
+        Assert.False(await server.AcceptsAsync("old-orders.pem"));
+        await server.SucceedAsync("ls /apps/orders --tls-cert ensemble/apps/orders/orders.pem --tls-ca ensemble/apps/orders/ca.pem");
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task A_backup_certificate_from_an_earlier_release_only_takes_backups(string release)
+    {
+        using TempDirectory copy = ReleasedFiles.Copy(release, "replacement");
+        await using ReloadingServer host = await OpenAsync(copy);
+        string addresses = $"--server {host.Administrator.Server} --admin {host.Administrator.Admin}";
+
+        await host.Secured.SucceedAsync($"backup nightly.snapshot --context ensemble/backup/nightly/context.json {addresses}");
+
+        Assert.False(await host.Secured.AcceptsAsync("ensemble/backup/nightly/nightly.pem"));
+    }
+
+    private static Task<ReloadingServer> OpenAsync(TempDirectory copy)
+    {
+        var tool = new TestTool();
+        tool.Directory.CopyFrom(copy.Path);
+        Dictionary<string, string> authorities = AuthorityFiles.Select(file => copy.Combine(file))
+            .ToDictionary(static file => CertificateFile.ReadAll(file)[0].Subject, File.ReadAllText, StringComparer.Ordinal);
+
+        // Each certificate is signed once, so that its copies in several files stay equal.
+        Dictionary<string, string> renewed = new(StringComparer.Ordinal);
+        foreach (string file in Directory.GetFiles(tool.Directory.Path, "*.pem", SearchOption.AllDirectories))
+        {
+            string text = File.ReadAllText(file);
+            foreach (X509Certificate2 recorded in CertificateFile.ReadAll(file))
+            {
+                string pem = recorded.ExportCertificatePem();
+                if (!renewed.TryGetValue(pem, out string? current))
+                    renewed[pem] = current = WithCurrentDates(recorded, authorities[recorded.Issuer]);
+                Assert.Contains(pem, text, StringComparison.Ordinal);
+                text = text.Replace(pem, current, StringComparison.Ordinal);
+            }
+
+            PrivateFile.Write(file, text);
+        }
+
+        return ReloadingServer.OpenAsync(tool, copy.Combine("data"));
+    }
+
+    private static string WithCurrentDates(X509Certificate2 recorded, string authorityPem)
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(authorityPem);
+        var request = new CertificateRequest(recorded.SubjectName, recorded.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in recorded.Extensions)
+            request.CertificateExtensions.Add(extension);
+
+        DateTimeOffset start = DateTimeOffset.UtcNow.AddDays(-1);
+        DateTimeOffset end = start + (recorded.NotAfter - recorded.NotBefore);
+        using X509Certificate2 issued =
+            request.Create(recorded.IssuerName, X509SignatureGenerator.CreateForECDsa(key), start, end, recorded.SerialNumberBytes.Span);
+        return issued.ExportCertificatePem();
+    }
+}
