@@ -14,9 +14,6 @@ namespace Coordination.Cli.Slow.Tests;
 
 public sealed class InstalledToolTests
 {
-    // Generous timeouts, so that a busy machine does not cause an election.
-    private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024"];
-
     [Fact]
     public async Task The_installed_CLI_runs_a_secure_ensemble_and_restores_deleted_znodes_under_load()
     {
@@ -35,7 +32,8 @@ public sealed class InstalledToolTests
     {
         static string Ports() => string.Join(',', LoopbackPort.Free(3));
         await tool.SucceedAsync("init", "--client-port", Ports(), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports());
-        RunningProcess[] members = [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady]))];
+        RunningProcess[] members =
+            [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. RelaxedTimeouts.Arguments]))];
         tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
         await Eventually.HoldsAsync(
             async () => (await tool.RunAsync("status")).ExitCode == ExitCodes.Success,

@@ -71,7 +71,7 @@ internal sealed class PeerServer : IAsyncDisposable
     /// <summary>All clients use one follower, because the tests expect each client to see the others' writes without a sync.</summary>
     private static async Task<PeerServer> StartSecuredAsync(bool addsApplication)
     {
-        ProductionEnsemble ensemble = new();
+        ProductionEnsemble ensemble = new() { RelaxesTimeouts = true };
         try
         {
             await ensemble.FollowAsync("Start the ensemble");

@@ -10,7 +10,7 @@ public sealed class RestartedApplicationTests
     [Fact]
     public async Task A_restart_releases_the_lock_the_leadership_and_the_registration_on_three_TLS_members()
     {
-        await using var production = new ProductionEnsemble();
+        await using var production = new ProductionEnsemble { RelaxesTimeouts = true };
         await production.FollowAsync("Start the ensemble");
         await production.FollowAsync("Add the applications");
         await production.PublishAsync("orders");

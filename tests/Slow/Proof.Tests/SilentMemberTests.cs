@@ -20,7 +20,7 @@ public sealed class SilentMemberTests
     };
 
     [Fact]
-    [Trait("Category", "Gate")]
+    [Trait("Category", "Safety")]
     public async Task Clients_of_all_members_keep_their_locks_and_take_new_ones_when_the_leader_is_paused()
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(Options, Cancellation);

@@ -32,15 +32,13 @@ public sealed class ProductionEnsemble : IAsyncDisposable
 
     public IReadOnlyDictionary<int, RunningProcess> Members => _members;
 
-    /// <summary>The members' heartbeat timeout in milliseconds. Heartbeats are off by default.</summary>
-    public int HeartbeatTimeout { get; init; }
+    /// <summary>Whether the members run with <see cref="RelaxedTimeouts"/>. Without them, the test must run alone.</summary>
+    public bool RelaxesTimeouts { get; init; }
 
     /// <summary>Returns more arguments for a member, such as <c>-DmaxClientCnxns=10</c>.</summary>
     public Func<int, string[]> MemberArguments { get; init; } = static _ => [];
 
-    // Generous timeouts, so that a busy machine causes neither an election nor a finding about slow fsyncs.
-    private string[] Steady =>
-        [$"-Dcoordination.heartbeatTimeout={HeartbeatTimeout}", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024", "-Dfsync.warningthresholdms=60000"];
+    private IReadOnlyList<string> Timeouts => RelaxesTimeouts ? RelaxedTimeouts.Arguments : [];
 
     /// <summary>Follows the page until both applications are healthy and have found each other.</summary>
     public async Task<(ProductionApplication Orders, ProductionApplication Billing)> StartAsync()
@@ -81,7 +79,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     public async Task RestartMemberAsync(int id)
     {
         await _members[id].StopAsync(Hang.Limit);
-        _members[id] = Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady, .. MemberArguments(id)]);
+        _members[id] = Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Timeouts, .. MemberArguments(id)]);
         await WaitForMembersAsync();
     }
 
@@ -144,7 +142,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
                 return await SucceedAsync(
                     "init", "--client-port", string.Join(',', _clientPorts), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports());
             case ["coordination", "serve", var file]:
-                _members.Add(_members.Count + 1, Start(["serve", file, .. Steady, .. MemberArguments(_members.Count + 1)]));
+                _members.Add(_members.Count + 1, Start(["serve", file, .. Timeouts, .. MemberArguments(_members.Count + 1)]));
                 if (_members.Count == _clientPorts.Length)
                     await WaitForMembersAsync();
                 return "";

@@ -10,7 +10,7 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
     private const string Support = "ensemble/people/support/context.json";
     private const string Billing = "ensemble/apps/billing/context.json";
 
-    private readonly ProductionEnsemble _production = new();
+    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
 
     [Fact]
     public async Task A_read_only_operator_sees_both_applications_and_an_application_sees_only_itself()

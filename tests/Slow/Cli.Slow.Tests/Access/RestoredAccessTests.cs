@@ -106,7 +106,7 @@ public sealed class RestoredAccessTests : IDisposable
         await tool.SucceedAsync("cert", "revoke", "--again");
         Assert.DoesNotContain("revocation", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
 
-        RunningCommand[] Serve() => [.. files.Select(file => tool.Start(["serve", file, .. SecureEnsembleTests.Steady]))];
+        RunningCommand[] Serve() => [.. files.Select(file => tool.Start(["serve", file, .. RelaxedTimeouts.Arguments]))];
     }
 
     public void Dispose() => _data.Dispose();

@@ -15,7 +15,7 @@ public sealed class ReplacementTests : IAsyncDisposable
 {
     private const string Backup = "backup nightly.snapshot --overwrite --context ensemble/backup/nightly/context.json";
 
-    private readonly ProductionEnsemble _production = new();
+    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
 
     public ValueTask DisposeAsync() => _production.DisposeAsync();
 

@@ -18,7 +18,7 @@ public sealed class EnforcementTests
         await tool.SucceedAsync("cert", "renew", "member-1", "--directory", "ensemble");
         await tool.SucceedAsync("cert", "issue", "member-2", "--host", "127.0.0.1", "--directory", "ensemble", "--yes");
         RunningCommand[] members =
-            [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. SecureEnsembleTests.Steady]))];
+            [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. RelaxedTimeouts.Arguments]))];
         tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
         await tool.WaitForMembersAsync(3);
 

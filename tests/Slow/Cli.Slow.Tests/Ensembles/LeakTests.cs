@@ -7,7 +7,8 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 /// <summary>The application billing leaks znodes on three TLS members, whose tree may use 8 MiB.</summary>
 public sealed class LeakTests : IAsyncLifetime
 {
-    private readonly ProductionEnsemble _ensemble = new() { MemberArguments = static _ => ["-Dcoordination.memoryLimitInKb=65536"] };
+    private readonly ProductionEnsemble _ensemble =
+        new() { RelaxesTimeouts = true, MemberArguments = static _ => ["-Dcoordination.memoryLimitInKb=65536"] };
 
     public async ValueTask InitializeAsync()
     {

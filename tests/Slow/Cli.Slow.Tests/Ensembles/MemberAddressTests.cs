@@ -8,7 +8,7 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 [Collection(nameof(Exclusive))]
 public sealed class MemberAddressTests : IAsyncLifetime
 {
-    private readonly ProductionEnsemble _production = new();
+    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
 
     public async ValueTask InitializeAsync() => await _production.FollowAsync("Start the ensemble");
 

@@ -15,21 +15,11 @@ public sealed class QuietEnsembleTests
 
     private static readonly string[] Levels = [" warn: ", " fail: ", " crit: ", " WARN ", " ERROR "];
 
-    // One test watches all ensembles, so that they share the time.
+    // One test watches all mixed ensembles, so that they share the time.
     [Fact]
-    public Task A_healthy_TLS_ensemble_and_mixed_ensembles_log_no_warning() => Assert.AllAsync(
-        [WatchSecureAsync(), WatchMixedAsync(MemberKind.LatestRelease), WatchMixedAsync(MemberKind.ThirdRelease), WatchMixedAsync(MemberKind.Apache)],
+    public Task Healthy_mixed_ensembles_log_no_warning() => Assert.AllAsync(
+        Array.ConvertAll([MemberKind.LatestRelease, MemberKind.FourthRelease, MemberKind.ThirdRelease, MemberKind.Apache], WatchMixedAsync),
         static watching => watching.WaitAsync(Cancellation));
-
-    private static async Task WatchSecureAsync()
-    {
-        await using ProductionEnsemble ensemble = new();
-        await ensemble.FollowAsync("Start the ensemble");
-        await using var tool = new TestTool();
-        tool.Variables["COORDINATION_CONTEXT"] = ensemble.Directory.Combine("ensemble/context.json");
-
-        await WatchAsync(tool, [.. ensemble.Members.Values], unverified: []);
-    }
 
     private static async Task WatchMixedAsync(MemberKind other)
     {
@@ -43,7 +33,7 @@ public sealed class QuietEnsembleTests
         await using var tool = new TestTool();
         tool.Variables["COORDINATION_SERVER"] = ensemble.ConnectionString;
 
-        bool answersPeerChecks = other == MemberKind.LatestRelease;
+        bool answersPeerChecks = other is MemberKind.LatestRelease or MemberKind.FourthRelease;
         await WatchAsync(tool, [.. ensemble.Members.Select(static member => member.Process)], unverified: answersPeerChecks ? [] : [2]);
         if (!answersPeerChecks)
             await tool.WaitForFindingAsync("peers note", "voter 2");
@@ -74,5 +64,20 @@ public sealed class QuietEnsembleTests
         while (Stopwatch.GetElapsedTime(start) < Duration);
 
         Assert.Equal(unverified, status.GetProperty("unverifiedVoters").EnumerateArray().Select(static id => id.GetInt64()));
+    }
+
+    [Collection(nameof(Exclusive))]
+    public sealed class WithDefaultTimeouts
+    {
+        [Fact]
+        public async Task A_healthy_TLS_ensemble_logs_no_warning()
+        {
+            await using ProductionEnsemble ensemble = new();
+            await ensemble.FollowAsync("Start the ensemble");
+            await using var tool = new TestTool();
+            tool.Variables["COORDINATION_CONTEXT"] = ensemble.Directory.Combine("ensemble/context.json");
+
+            await WatchAsync(tool, [.. ensemble.Members.Values], unverified: []);
+        }
     }
 }

@@ -8,9 +8,6 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 
 public sealed class SecureEnsembleTests
 {
-    // Generous timeouts, so that a busy machine does not cause an election.
-    internal static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
-
     [Fact]
     public async Task Only_the_administrator_can_manage_an_ensemble_created_by_the_init_command()
     {
@@ -18,7 +15,8 @@ public sealed class SecureEnsembleTests
         string Ports() => string.Join(',', LoopbackPort.Free(3));
         JsonElement created = (await tool.SucceedAsync(
             "init", "--client-port", Ports(), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports(), "--json")).Json;
-        RunningCommand[] members = [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady]))];
+        RunningCommand[] members =
+            [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. RelaxedTimeouts.Arguments]))];
         tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
         long leader = (await tool.WaitForMembersAsync(3)).GetProperty("leaderId").GetInt64();
         string[] admin = created.GetProperty("admin").GetString()!.Split(',');
@@ -40,7 +38,7 @@ public sealed class SecureEnsembleTests
             static () => "status still reports a quorum");
 
         // The member must be able to restart from the zoo.cfg that the reconfigurations have rewritten.
-        tool.Start(["serve", "ensemble/member-1/zoo.cfg", .. Steady]);
+        tool.Start(["serve", "ensemble/member-1/zoo.cfg", .. RelaxedTimeouts.Arguments]);
         await tool.WaitForMembersAsync(2);
         Assert.Equal("hello", (await tool.SucceedAsync("get", "/greeting")).Output);
     }

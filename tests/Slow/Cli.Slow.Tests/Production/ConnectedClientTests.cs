@@ -9,7 +9,7 @@ public sealed class ConnectedClientTests : IAsyncDisposable
 {
     private const string Orders = "ensemble/apps/orders/orders.pem";
 
-    private readonly ProductionEnsemble _production = new();
+    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
     private readonly List<CoordinationClient> _clients = [];
 
     public async ValueTask DisposeAsync()

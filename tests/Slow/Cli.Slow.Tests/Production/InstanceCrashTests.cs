@@ -10,7 +10,7 @@ public sealed class InstanceCrashTests
     [Fact]
     public async Task No_call_fails_after_one_of_three_instances_is_killed()
     {
-        await using ProductionEnsemble production = new();
+        await using ProductionEnsemble production = new() { RelaxesTimeouts = true };
         await production.FollowAsync("Start the ensemble");
         await production.FollowAsync("Add the applications");
         await production.PublishAsync("orders");

@@ -14,12 +14,12 @@ public sealed class RollingDeploymentTests
         string released = RepositoryRoot.Combine($"artifacts/release/{version}/ProductionApp/Coordination.ProductionApp");
         string current = ProductionEnsemble.CurrentApplication;
         Assert.True(File.Exists(released), $"Run eng/build-release.sh {version} ProductionApp.");
-        await using var production = new ProductionEnsemble();
+        await using var production = new ProductionEnsemble { RelaxesTimeouts = true };
         (ProductionApplication bystander, _) = await production.StartAsync();
         string[] versions = [released, current, current, released, current, current, current, released, current, current, current];
         List<string> finished = [];
 
-        // Earlier releases have no settings directory.
+        // Releases before 0.4.0 have no settings directory.
         await production.DeployAsync("orders", folder: "orders");
         ProductionApplication old = await production.StartApplicationAsync("orders", released, "--export", "true");
         string run = await RunOfAsync(old);

@@ -10,7 +10,7 @@ public sealed class SilentMemberTests
     [Fact]
     public async Task No_request_to_a_locked_endpoint_fails_while_each_member_in_turn_is_paused()
     {
-        await using var production = new ProductionEnsemble { HeartbeatTimeout = 1500 };
+        await using var production = new ProductionEnsemble();
         (ProductionApplication orders, ProductionApplication billing) = await production.StartAsync();
         string session = await orders.GetAsync("/session");
         await using CoordinationClient admin = production.Connect();

@@ -19,7 +19,7 @@ internal sealed class ChartPods : IAsyncDisposable
     private static readonly string[] Overrides =
     [
         "-DquorumListenOnAllIPs=false", "-Dadmin.serverAddress=127.0.0.1", "-DmetricsProvider.httpHost=127.0.0.1",
-        "-DsecureClientPortAddress=127.0.0.1", "-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DpreAllocSize=64",
+        "-DsecureClientPortAddress=127.0.0.1", .. RelaxedTimeouts.Arguments,
         $"-DDigestAuthenticationProvider.superDigest={DigestIdentity.Create("super", Password)}",
     ];
 

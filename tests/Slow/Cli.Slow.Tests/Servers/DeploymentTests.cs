@@ -18,7 +18,7 @@ public sealed class DeploymentTests : IAsyncDisposable
     private static readonly string[] OnLoopback =
     [
         "-DquorumListenOnAllIPs=false", "-Dadmin.serverAddress=127.0.0.1", "-DmetricsProvider.httpHost=127.0.0.1",
-        "-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DpreAllocSize=64",
+        .. RelaxedTimeouts.Arguments,
     ];
 
     private readonly TestTool _tool = new();
