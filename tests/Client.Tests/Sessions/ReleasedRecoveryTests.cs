@@ -26,7 +26,8 @@ public sealed class ReleasedRecoveryTests
 
         Assert.NotNull(ticket);
         Assert.Equal(TimeSpan.FromMinutes(10), ticket.Timeout);
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = data.Path, MaxSessionTimeout = ticket.Timeout }, Cancellation);
+        await using EmbeddedServer server =
+            await EmbeddedServer.StartAsync(new() { DataDirectory = data.Path, MaxSessionTimeout = ticket.Timeout }, Cancellation);
         await using var client = new CoordinationClient(
             new() { ConnectionString = server.ConnectionString, OperationTimeout = Hang.Limit }, new() { Resume = ticket });
         Assert.Equal(ticket.Id, (await client.ConnectAsync(Cancellation)).Id);
