@@ -30,6 +30,9 @@ internal sealed class Acquisition : IDisposable
     /// <summary>The span, or null if there is no listener.</summary>
     public Activity? Activity { get; }
 
+    /// <summary>Whether the acquisition has created a znode. Its later steps then do not wait in the <see cref="EntryWindow"/>.</summary>
+    public bool HasEntered { get; set; }
+
     /// <summary>Whether the span still needs a link to the holder's trace.</summary>
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 

@@ -12,6 +12,8 @@ internal sealed class ClientState
 
     public LocalQueues LocalQueues { get; } = new();
 
+    public EntryWindow EntryWindow { get; } = new();
+
     public LockDenials LockDenials { get; } = new();
 
     public Dictionary<ZnodePath, UpdateQueue> UpdateQueues { get; } = [];

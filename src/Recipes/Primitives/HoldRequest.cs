@@ -58,9 +58,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             QueueArrival arrival;
             try
             {
-                arrival = await Queue.EnterAsync(identity.Data(acquisition.Activity), cancellationToken);
+                arrival = await EnterAsync(acquisition, cancellationToken);
                 failures = 0;
-                hasQueued = true;
+                hasQueued = acquisition.HasEntered = true;
                 Entered?.Invoke();
             }
             catch (SessionLostException) when (++failures < MaxConsecutiveEntries)
@@ -111,6 +111,15 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             context.Logger.Reentering(contender.Path);
             await Task.Delay(ShortestDelay, context.Time, cancellationToken);
         }
+    }
+
+    private Task<QueueArrival> EnterAsync(Acquisition acquisition, CancellationToken cancellationToken)
+    {
+        return acquisition.HasEntered
+            ? CreateAsync()
+            : ClientState.Of(context.Client).EntryWindow.RunAsync(context, Queue.Path, CreateAsync, cancellationToken);
+
+        Task<QueueArrival> CreateAsync() => Queue.EnterAsync(identity.Data(acquisition.Activity), cancellationToken);
     }
 
     private async Task ConfirmAsync(ISessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)

@@ -32,6 +32,8 @@ internal sealed class FakeClient : ICoordinationClient
     /// </summary>
     public TimeSpan OperationTimeout => Hang.Limit;
 
+    public string? ConnectionProblem { get; set; }
+
     /// <summary>Runs before an operation takes effect, and receives the operation's name and path.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? Before { get; set; }
 
