@@ -13,10 +13,13 @@ namespace Coordination.Bench.Arrivals;
 /// <c>arrivals</c>: finds the highest rate at which one application's requests can arrive with a p99 under 100 ms and no failure. With
 /// <c>--rates</c> it measures those rates instead.
 /// </summary>
-internal sealed class ArrivalsCommand(string[] calls, int[] rates, TimeSpan duration, TimeSpan warmUp)
+internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances, TimeSpan duration, TimeSpan warmUp)
 {
     private const int FirstRate = 2000;
     private const int LowestRate = 30;
+
+    /// <summary>Three JVMs on a small machine need this many times as long to compile their code.</summary>
+    private const int ApacheWarmUps = 6;
 
     /// <summary>The search ends when the lowest rate that failed is at most this multiple of the highest rate that held.</summary>
     private const double Precision = 1.15;
@@ -33,20 +36,21 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, TimeSpan dura
             .AcceptOnlyFromAmong(RequestCalls.Names);
         Option<int[]> delays = ListOption("--delays", "Milliseconds to add to each fsync.", 0, 5);
         Option<int[]> rates = ListOption<int>("--rates", "Requests per second. Without it, the command searches for the highest rate.");
-        var warmUp = new Option<double>("--warm-up") { Description = "Seconds of load before each call is measured.", DefaultValueFactory = _ => 20 };
+        var warmUp = new Option<double>("--warm-up") { Description = "Seconds of load before each call is measured.", DefaultValueFactory = _ => 10 };
+        var instances = new Option<int>("--instances") { Description = "The SDK clients that share the requests.", DefaultValueFactory = _ => 1 };
         Option<double> seconds = CommonOptions.Seconds(8);
         Option<bool> jit = CommonOptions.Jit();
         Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("arrivals", "Measure requests that arrive at a fixed rate, on fast and slow disks.")
         {
-            systems, calls, delays, rates, warmUp, seconds, jit, markdown,
+            systems, calls, delays, rates, instances, warmUp, seconds, jit, markdown,
         };
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
             var run = new ArrivalsCommand(
-                arguments.GetValue(calls)!, arguments.GetValue(rates)!, TimeSpan.FromSeconds(arguments.GetValue(seconds)),
+                arguments.GetValue(calls)!, arguments.GetValue(rates)!, arguments.GetValue(instances), TimeSpan.FromSeconds(arguments.GetValue(seconds)),
                 TimeSpan.FromSeconds(arguments.GetValue(warmUp)));
             foreach (TimeSpan delay in arguments.GetValue(delays)!.Select(static delay => TimeSpan.FromMilliseconds(delay)))
             {
@@ -64,6 +68,14 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, TimeSpan dura
 
     private static Option<T[]> ListOption<T>(string name, string description, params T[] defaults) =>
         new(name) { Description = description, AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => defaults };
+
+    private static ServiceProvider Connect(InitEnsemble ensemble, ServerProcess member) => new ServiceCollection()
+        .AddCoordination(options =>
+        {
+            options.ConnectionString = member.EndPoint.ToString();
+            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, ensemble.AuthoritiesFile, ensemble.CertificateFile);
+        })
+        .AddCacheInvalidation("/invalidation").AddLocks().Services.BuildServiceProvider();
 
     /// <summary>Doubles or halves the rate, and then bisects. A rate fails only if it fails twice, so that one stall does not decide.</summary>
     private static ArrivalRun Search(Func<int, ArrivalRun> measure)
@@ -86,7 +98,7 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, TimeSpan dura
         using LockSystem redis = LockSystem.Redis(isDurable: true, delay);
         LockClient client = redis.Connect();
         await MeasureAsync(
-            [redis.Server.Name, $"{delay.TotalMilliseconds}", RequestCalls.Lock], [redis.Server],
+            [redis.Server.Name, $"{delay.TotalMilliseconds}", RequestCalls.Lock], [redis.Server], warmUp,
             id => RequestCalls.ReleaseAsync(client.AcquireAsync($"orders/{id}")));
         client.Close();
     }
@@ -95,27 +107,34 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, TimeSpan dura
     {
         using InitEnsemble ensemble = isApache ? InitEnsemble.Apache(delay) : InitEnsemble.Coordination(delay);
         ServerProcess leader = ensemble.AwaitLeader();
-        ServerProcess follower = ensemble.Servers.First(server => server != leader);
-        var services = new ServiceCollection();
-        services.AddCoordination(options =>
+        ServerProcess[] followersFirst = [.. ensemble.Servers.OrderBy(server => server == leader)];
+        ServiceProvider[] applications = [.. Enumerable.Range(0, instances).Select(i => Connect(ensemble, followersFirst[i % followersFirst.Length]))];
+        try
         {
-            options.ConnectionString = follower.EndPoint.ToString();
-            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, ensemble.AuthoritiesFile, ensemble.CertificateFile);
-        }).AddCacheInvalidation("/invalidation").AddLocks();
-        await using ServiceProvider provider = services.BuildServiceProvider();
+            // This lock stands for the application's leadership, which no load may cost it.
+            await using IDistributedLockHandle leadership =
+                await applications[0].GetRequiredService<ICoordinationClient>().CreateLock("/leader").AcquireAsync();
+            string name = isApache ? KnownServers.ApacheName : KnownServers.CoordinationName;
+            foreach (string call in calls)
+            {
+                Func<long, Task>[] requests = await Task.WhenAll(applications.Select(application => RequestCalls.PrepareAsync(call, application)));
+                await MeasureAsync(
+                    [name, $"{delay.TotalMilliseconds}", call], ensemble.Servers, isApache ? ApacheWarmUps * warmUp : warmUp,
+                    id => requests[Math.Abs(id) % instances](id));
+            }
 
-        // This lock stands for the application's leadership, which no load may cost it.
-        await using IDistributedLockHandle leadership = await provider.GetRequiredService<ICoordinationClient>().CreateLock("/leader").AcquireAsync();
-        string name = isApache ? KnownServers.ApacheName : KnownServers.CoordinationName;
-        foreach (string call in calls)
-            await MeasureAsync([name, $"{delay.TotalMilliseconds}", call], ensemble.Servers, await RequestCalls.PrepareAsync(call, provider));
-        if (!await leadership.ConfirmAsync())
-            throw new InvalidOperationException($"The application lost its session on {name}.");
+            if (!await leadership.ConfirmAsync())
+                throw new InvalidOperationException($"The application lost its session on {name}.");
+        }
+        finally
+        {
+            await Task.WhenAll(applications.Select(static application => application.DisposeAsync().AsTask()));
+        }
     }
 
-    private async Task MeasureAsync(string[] row, IReadOnlyList<ServerProcess> servers, Func<long, Task> request)
+    private async Task MeasureAsync(string[] row, IReadOnlyList<ServerProcess> servers, TimeSpan warmUpTime, Func<long, Task> request)
     {
-        using var warm = new CancellationTokenSource(warmUp);
+        using var warm = new CancellationTokenSource(warmUpTime);
         long id = 0;
         await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
         {

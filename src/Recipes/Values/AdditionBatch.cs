@@ -18,6 +18,9 @@ internal sealed class AdditionBatch(CounterLayout layout, long firstDelta, Cance
 
     public CounterLayout Layout { get; } = layout;
 
+    /// <summary>How long the write took, with its retries.</summary>
+    public TimeSpan Duration { get; set; }
+
     /// <summary>Canceled when every caller has canceled.</summary>
     public CancellationToken Abandoned => _abandoned.Token;
 

@@ -6,6 +6,8 @@ namespace Coordination.Recipes;
 /// <summary>Layout: one persistent znode, created by the first write. Additions use compare-and-set on its version.</summary>
 internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, CounterLayout layout) : IDistributedCounter
 {
+    private const int LongestGapMilliseconds = 50;
+
     private static readonly CreateOptions WithParents = new() { CreateParents = true };
     private static readonly Int32Format Narrow = new();
     private static readonly Int64Format Wide = new();
@@ -25,7 +27,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             return await last.WaitAsync(position, cancellationToken);
 
         var batch = new AdditionBatch(layout, delta, cancellationToken);
-        _ = batch.CompleteAsync(() => UpdateQueue.RunAsync(context.Client, path, batch, queue => AddExclusiveAsync(queue, batch), batch.Abandoned));
+        _ = batch.CompleteAsync(() => UpdateQueue.RunAsync(context.Client, path, batch, queue => TakeTurnAsync(queue, batch, last), batch.Abandoned));
         return await batch.WaitAsync(0, cancellationToken);
     }
 
@@ -46,6 +48,24 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
                     return;
             }
         }
+    }
+
+    /// <summary>
+    /// Leaves a random gap of up to two write times after the previous batch. Another client learns of a conflict one fsync later than this
+    /// client learns of its success, so without a gap it would lose every race.
+    /// </summary>
+    private async Task<CounterResult?[]> TakeTurnAsync(UpdateQueue queue, AdditionBatch batch, AdditionBatch? previous)
+    {
+        if (previous is not null)
+        {
+            double longest = Math.Min(2 * previous.Duration.TotalMilliseconds, LongestGapMilliseconds);
+            await Task.Delay(TimeSpan.FromMilliseconds(longest * Random.Shared.NextDouble()), context.Time, batch.Abandoned);
+        }
+
+        long began = context.Time.GetTimestamp();
+        CounterResult?[] results = await AddExclusiveAsync(queue, batch);
+        batch.Duration = context.Time.GetElapsedTime(began);
+        return results;
     }
 
     private async Task<CounterResult?[]> AddExclusiveAsync(UpdateQueue queue, AdditionBatch batch)

@@ -16,7 +16,7 @@ public interface IDistributedCounter
     /// <see cref="CounterOutcome.Unknown"/> and the addition is not repeated.
     /// </summary>
     /// <param name="delta">The amount to add. Use a negative value to subtract.</param>
-    /// <param name="cancellationToken">A token to cancel the wait. An addition that was already sent might still be applied.</param>
+    /// <param name="cancellationToken">A token to cancel the wait. An addition whose write has begun might still be applied.</param>
     /// <returns>The outcome, and the values before and after the addition.</returns>
     /// <exception cref="ConnectionUnavailableException">No server could be reached. The counter was not changed.</exception>
     /// <exception cref="OverflowException">The sum is out of range for the counter's layout. The counter was not changed.</exception>
