@@ -25,7 +25,7 @@ internal static class CoverageProbes
         "election-port-blocked", "entry-stranded", "later-epoch-with-shorter-log", "quorum-port-blocked", "sync-at-replaced-leader",
         "CannotFollow", "CannotLead", "NoQuorum", "QuorumLost", "growth-refused",
         "ForeignMember", "disk-foreign", "elected-beside-stranger", "identity-chosen", "log-damaged", "member-repaired", "snapshot-damaged",
-        "started-without-files", "ExcludedAsForeign",
+        "started-without-files", "ExcludedAsForeign", "power-lost-ahead-of-disk", "snapshot-waits-for-log",
     ];
 
     /// <summary>Probes that every batch of 1,000 runs must hit.</summary>

@@ -92,7 +92,7 @@ internal static class ServerChecks
         if (Metric(server, "disk_slow") > 0)
         {
             yield return new(Severity.Warning, "fsync",
-                $"The transaction log's disk on {server.Address} is much slower than the quorum, so clients are moved to other members.",
+                $"The transaction log's disk on {server.Address} is much slower than the quorum.",
                 "Check the disk of dataLogDir (by default, dataDir). If the quorum comes to need this member, every write waits for it.");
         }
 

@@ -4,7 +4,7 @@ namespace Coordination.Server.Consensus;
 
 /// <summary>
 /// The newest log entries in memory, without gaps, and the zxids up to which the log is persisted, committed and delivered (handed over to
-/// be applied to the tree). Only delivered entries are evicted.
+/// be applied to the tree). An entry is evicted only when it is both delivered and persisted.
 /// </summary>
 /// <remarks>An entry keeps its index while older ones are evicted. Returned spans are valid until the next append.</remarks>
 internal sealed class History
@@ -13,6 +13,9 @@ internal sealed class History
 
     // The index of the first undelivered entry.
     private long _next;
+
+    // The index of the first entry that is not persisted.
+    private long _firstUnpersisted;
 
     /// <summary>Creates the history of a recovered log.</summary>
     /// <param name="last">The last zxid in the log. The tree already contains it.</param>
@@ -46,7 +49,7 @@ internal sealed class History
         }
 
         InvariantException.Require(end == Last, "The recovered log does not end at the expected zxid.");
-        _next = _entries.End;
+        _next = _firstUnpersisted = _entries.End;
     }
 
     /// <summary>The zxid before the first entry in memory. Earlier entries are only in the files.</summary>
@@ -69,8 +72,14 @@ internal sealed class History
     /// </summary>
     public Zxid Agreed { get; private set; }
 
-    /// <summary>The last entry applied to the tree. It never exceeds <see cref="Persisted"/>.</summary>
+    /// <summary>The last entry applied to the tree. It can be ahead of <see cref="Persisted"/>.</summary>
     public Zxid Delivered { get; private set; }
+
+    /// <summary>The last delivered entry that can be read from the log files.</summary>
+    public Zxid DeliveredAndPersisted => Min(Delivered, Persisted);
+
+    /// <summary>The total size of the committed entries that are not persisted.</summary>
+    public long BytesAheadOfDisk => Committed > Persisted ? _entries.BytesFrom(_firstUnpersisted) - BytesAfter(Committed) : 0;
 
     public long End => _entries.End;
 
@@ -86,7 +95,7 @@ internal sealed class History
     {
         if (!IsSuccessor(Last, zxid))
             throw new InvariantException($"Transaction {zxid} cannot follow {Last}.");
-        if (_entries.Append(zxid, entry, needed: _next) is { } dropped)
+        if (_entries.Append(zxid, entry, needed: Math.Min(_next, _firstUnpersisted)) is { } dropped)
             Base = dropped;
         Last = zxid;
         AppendedPacketBytes += entry.Length + (2 * QuorumPacket.MinimumSize);
@@ -96,7 +105,7 @@ internal sealed class History
     {
         InvariantException.Require(zxid <= Last, "The disk confirmed an entry that was never appended.");
         if (zxid > Persisted)
-            Persisted = zxid;
+            (Persisted, _firstUnpersisted) = (zxid, _entries.FindAfter(zxid));
     }
 
     public void Commit(Zxid zxid)
@@ -110,10 +119,10 @@ internal sealed class History
             Agreed = zxid;
     }
 
-    /// <summary>Takes the next entry that is both committed and persisted. Each entry is delivered once, in zxid order.</summary>
+    /// <summary>Takes the next committed entry, persisted or not. Each entry is delivered once, in zxid order.</summary>
     public bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry)
     {
-        if (Delivered >= Committed || Delivered >= Persisted)
+        if (Delivered >= Committed)
         {
             zxid = default;
             entry = default;
@@ -124,8 +133,8 @@ internal sealed class History
         entry = _entries.At(_next);
         _next++;
 
-        // Committed and Persisted are always zxids of actual entries, so the next entry cannot skip past either.
-        InvariantException.Require(zxid <= Committed && zxid <= Persisted, "A history mark must be at a committed and persisted entry.");
+        // Committed is always the zxid of an actual entry, so the next entry cannot skip past it.
+        InvariantException.Require(zxid <= Committed, "A history mark must be at a committed entry.");
         Delivered = zxid;
         return true;
     }
@@ -171,6 +180,7 @@ internal sealed class History
         Agreed = Min(Agreed, last);
         Delivered = Min(Delivered, last);
         _next = Math.Min(_next, _entries.End);
+        _firstUnpersisted = _entries.End;
     }
 
     /// <summary>Records that a snapshot has replaced the log and the tree.</summary>
@@ -178,7 +188,7 @@ internal sealed class History
     {
         InvariantException.Require(Persisted == Last, "The log cannot be replaced while writes are in flight.");
         _entries.Clear();
-        _next = _entries.End;
+        _next = _firstUnpersisted = _entries.End;
         Base = Last = Persisted = Committed = Delivered = last;
         Agreed = Min(Agreed, last);
     }

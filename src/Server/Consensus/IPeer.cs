@@ -37,7 +37,7 @@ internal interface IPeer
     /// <summary>Reports that this server has fsynced every entry up to a zxid. This can commit proposals.</summary>
     void Persisted(Zxid zxid);
 
-    /// <summary>Takes the next entry that is committed and on this server's disk.</summary>
+    /// <summary>Takes the next committed entry. On an ensemble member, it may not be on the local disk yet.</summary>
     /// <param name="zxid">The entry's zxid.</param>
     /// <param name="entry">The serialized transaction. Empty on a standalone server, where the replica still has every proposal.</param>
     bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry);

@@ -9,6 +9,9 @@ namespace Coordination.Server.Consensus;
 /// </summary>
 internal static class ReplicationLag
 {
+    /// <summary>This is below the size of unwritten entries at which a server stops reading from its clients.</summary>
+    private const long MaxDiskBacklog = 64 << 20;
+
     /// <summary>If the followers' total lag exceeds the limit, returns the most lagging follower that the quorum does not need.</summary>
     public static LearnerProgress? FindFollowerToDrop(ZabOptions options, History history, Membership membership, LearnerSet learners)
     {
@@ -48,6 +51,10 @@ internal static class ReplicationLag
         long uncommitted = context.Status.IsEstablished ? history.BytesAfter(history.Committed) : 0;
         return pending + history.BytesAfter(history.Persisted) - uncommitted > LimitOf(context.Options);
     }
+
+    /// <summary>Whether a member is so far ahead of its own disk that its clients may have to wait for it.</summary>
+    public static bool IsDiskBacklogFull(ZabOptions options, History history) =>
+        history.BytesAheadOfDisk > Math.Min(LimitOf(options), MaxDiskBacklog);
 
     /// <summary>The lag limit is a quarter of a link's backlog limit. The rest is reserved for uncommitted writes.</summary>
     private static long LimitOf(ZabOptions options) => options.MaxBacklogBytes / 4;

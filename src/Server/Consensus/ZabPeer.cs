@@ -110,6 +110,9 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Whether this server's free disk space is below the reserve (<c>coordination.diskReserveInKb</c>).</summary>
     public bool IsDiskFull => FullDisks.Contains(Options.Sid);
 
+    /// <inheritdoc cref="ReplicationLag.IsDiskBacklogFull"/>
+    public bool IsDiskBacklogFull => ReplicationLag.IsDiskBacklogFull(Options, History);
+
     /// <summary>Whether clients' writes are rejected, because too many members' disks are nearly full.</summary>
     public bool RefusesWrites => _role switch
     {
@@ -186,13 +189,6 @@ internal sealed class ZabPeer : IPeer
     {
         _role.CompleteIteration();
         AdvanceElection();
-    }
-
-    /// <summary>Transfers leadership if this server leads, its disk is slow, and a follower can take over.</summary>
-    public void YieldForSlowDisk()
-    {
-        if (_role is LeadingRole { HasSuccessorWithFreeSpace: true } leading && SlowDisk.TryTakeTransfer())
-            leading.TransferLeadershipTo(null);
     }
 
     public void Tick()

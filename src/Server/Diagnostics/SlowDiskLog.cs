@@ -16,11 +16,11 @@ internal static partial class SlowDiskLog
     }
 
     [LoggerMessage(727, LogLevel.Warning,
-        "This member's disk is slow: {Detail}. It still votes, but moves its clients and any leadership to other members where it can. "
+        "This member's disk is slow: {Detail}. It keeps serving clients, but writes will wait for this disk if the quorum needs it. "
         + "Check the disk")]
     private static partial void LogDiskSlow(ILogger logger, string detail);
 
     [LoggerMessage(728, LogLevel.Information,
-        "Fsyncs in '{Directory}' no longer trail the quorum: the disk has recovered, or the quorum is as slow. Accepting all clients again")]
+        "Fsyncs in '{Directory}' no longer trail the quorum: the disk has recovered, or the quorum is as slow")]
     private static partial void LogDiskKeepsUp(ILogger logger, string directory);
 }

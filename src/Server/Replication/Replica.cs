@@ -192,8 +192,8 @@ internal sealed class Replica : IPeerEvents
     public void KeepAlive(ClientLink link) => _sessions.KeepAlive(link);
 
     /// <summary>
-    /// Input: the log is fsynced up to <paramref name="zxid"/>. A standalone server applies those transactions now, and an ensemble member
-    /// does so in <see cref="CompleteIteration"/>.
+    /// Input: the log is fsynced up to <paramref name="zxid"/>. A standalone server applies those transactions now. An ensemble member
+    /// applies them in <see cref="CompleteIteration"/> once a quorum has fsynced them, which can be earlier or later.
     /// </summary>
     public void LogPersisted(Zxid zxid)
     {
@@ -246,6 +246,12 @@ internal sealed class Replica : IPeerEvents
 
     /// <inheritdoc cref="AppliedState.BeginSnapshot"/>
     public TreeSnapshot BeginSnapshot() => _applied.BeginSnapshot();
+
+    /// <summary>
+    /// Whether a snapshot may get its final name. A member's tree can be ahead of its log, and a power loss would then leave a gap in the
+    /// log before the snapshot.
+    /// </summary>
+    public bool MayPublishSnapshot(Zxid zxid) => Ensemble is not { } ensemble || zxid <= ensemble.History.Persisted;
 
     /// <inheritdoc cref="ReplySize.Estimate"/>
     public long? EstimateResponseSize(ClientLink link, ReadOnlySpan<byte> frame) => ReplySize.Estimate(link, _context.ReaderOf(frame), State, 0);
@@ -333,7 +339,7 @@ internal sealed class Replica : IPeerEvents
         while (_syncs.HasNew);
 
         ensemble.SlowDisk.Check();
-        _gate.Redirect.Advance();
+        _gate.DisconnectIfBlockedByDisk();
     }
 
     /// <summary>

@@ -28,18 +28,15 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Entries_are_delivered_once_and_in_order_when_committed_and_locally_durable()
+    public void Entries_are_delivered_once_and_in_order_when_committed_even_before_they_are_locally_durable()
     {
         var history = new History(Z(1, 0), 1000);
         for (uint i = 1; i <= 3; i++)
             history.Append(Z(1, i), Bytes(40, (byte)i));
         Assert.False(history.TryDeliver(out _, out _));
         history.Commit(Z(1, 2));
-        Assert.False(history.TryDeliver(out _, out _));
-        history.Persist(Z(1, 1));
         Assert.True(history.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry));
         Assert.Equal((Z(1, 1), 1), (zxid, entry[0]));
-        Assert.False(history.TryDeliver(out _, out _));
         history.Persist(Z(1, 3));
         Assert.True(history.TryDeliver(out zxid, out entry));
         Assert.Equal((Z(1, 2), 2), (zxid, entry[0]));
@@ -54,6 +51,23 @@ public sealed class HistoryTests
         Assert.Throws<InvariantException>(() => history.Persist(Z(1, 6)));
         Assert.Throws<InvariantException>(() => history.Commit(Z(1, 6)));
         Assert.Throws<InvariantException>(() => history.Commit(Z(1, 3)));
+    }
+
+    [Fact]
+    public void History_keeps_delivered_entries_until_they_are_durable()
+    {
+        var history = new History(Z(1, 0), maxBytes: 40);
+        for (uint i = 1; i <= 5; i++)
+        {
+            history.Append(Z(1, i), Bytes(40));
+            history.Commit(Z(1, i));
+            Assert.True(history.TryDeliver(out _, out _));
+        }
+
+        Assert.Equal((Z(1, 0), 200L), (history.Base, history.BytesAheadOfDisk));
+        history.Persist(Z(1, 2));
+        history.Append(Z(1, 6), Bytes(40));
+        Assert.Equal((Z(1, 2), 120L), (history.Base, history.BytesAheadOfDisk));
     }
 
     [Fact]

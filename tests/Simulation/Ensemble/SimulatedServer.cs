@@ -114,6 +114,9 @@ internal sealed class SimulatedServer : IMemberState
 
     public bool IsDiskBusy => !_diskJobs.IsIdle;
 
+    /// <summary>Whether the server serves transactions that are not durable in its own log.</summary>
+    public bool IsAheadOfDisk => Replica is { ServesClients: true } && Replica.LastProcessed > Shadow.Durable;
+
     /// <summary>Whether free space has dropped to the disk reserve.</summary>
     public bool IsDiskFull { get; private set; }
 
@@ -197,6 +200,9 @@ internal sealed class SimulatedServer : IMemberState
     /// <param name="loss">When power fails and how much survives; null to choose at random.</param>
     public void LosePower(PowerLoss? loss = null)
     {
+        if (IsAheadOfDisk)
+            _cluster.Probes.Hit("power-lost-ahead-of-disk");
+
         // Most batches are one write and one fsync, so prefer the first operations.
         if (loss is null && IsUp && _random.NextBool(800))
             _diskJobs.BreakOff(_random.Below(_random.Of(2, 12)));
@@ -514,6 +520,15 @@ internal sealed class SimulatedServer : IMemberState
                 return;
             }
 
+            if (!Replica!.MayPublishSnapshot(snapshot.Zxid))
+            {
+                _cluster.Probes.Hit("snapshot-waits-for-log");
+                Later(Math.Max(10_000, _diskJobs.BusyUntil - _cluster.Now), ContinueSnapshot);
+                return;
+            }
+
+            OwnDiskRules.SnapshotPublished(this, snapshot.Zxid);
+            snapshot.Publish();
             _snapshot = null;
             _cluster.Probes.Hit("snapshot-written");
             if (Store!.Engine.Purge().Count > 0)
@@ -699,18 +714,26 @@ internal sealed class SimulatedServer : IMemberState
     {
         private const int SliceBytes = 2000;
 
+        private bool _hasMore = true;
+
+        public Zxid Zxid => tree.Zxid;
+
         /// <summary>Writes the next part of the snapshot, and returns whether more remains.</summary>
         public bool Continue()
         {
-            using FrameBuffer slice = new();
-            bool more = tree.WriteSlice(slice, SliceBytes);
-            file.Append(slice.WrittenSpan);
-            if (more)
-                return true;
+            if (!_hasMore)
+                return false;
 
+            using FrameBuffer slice = new();
+            _hasMore = tree.WriteSlice(slice, SliceBytes);
+            file.Append(slice.WrittenSpan);
+            return _hasMore;
+        }
+
+        public void Publish()
+        {
             file.Complete(tree.Zxid, (long)tree.Digest);
             file.Dispose();
-            return false;
         }
 
         public void Abandon()

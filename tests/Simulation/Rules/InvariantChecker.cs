@@ -75,6 +75,7 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
     public void Submitted(SimulatedServer server, ZabOutbox outbox)
     {
         Integrity.Submitted(server, outbox);
+        OwnDiskRules.Submitted(server, outbox);
         for (int i = 0; i < outbox.Log.Entries.Count; i++)
         {
             Zxid zxid = outbox.Log.Entries[i].Zxid;

@@ -34,6 +34,7 @@ internal static class ScenarioCatalog
         DiskScenarios.DisksLostOneByOne,
         DiskScenarios.HangingLeader,
         .. SlowDiskScenarios.All,
+        .. AheadOfDiskScenarios.All,
         IntegrityScenarios.LeftoverVolume,
         IntegrityScenarios.ForeignBesideEmptied,
         IntegrityScenarios.RestoredMajority,

@@ -111,15 +111,17 @@ internal static class ServiceScenarios
     /// Fails if a lagging follower accepts a client that has seen a later zxid. The clients use local sessions, because opening a global
     /// session would force the follower to catch up.
     /// </summary>
-    public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower whose disk lags", static context =>
+    public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower that lags", static context =>
     {
         context.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.GetData, OperationKind.Move);
         context.Begin();
         context.MakeLead(3);
         for (int i = 0; i < 6; i++)
         {
-            context.Server(1 + (i % 2)).DelayDisk(context.Cluster.Plan.Tick * 4000L);
-            context.Pass(5);
+            context.Isolate(1 + (i % 2));
+            context.Pass(2);
+            context.Heal();
+            context.Pass(3);
         }
     })
     {

@@ -8,33 +8,37 @@ internal static class SlowDiskScenarios
 {
     private const long Second = 1_000_000;
     private const long SlowFsync = 800_000;
-    private const string Moved = "client-left-slow-disk";
+
+    public static readonly Scenario HangingFollower = Hangs("a follower's", 1);
 
     public static readonly Scenario[] All =
     [
-        Moves("a follower's fsyncs take 800 ms", 1, Degrade),
-        Moves("the leader's fsyncs take 800 ms", 3, Degrade),
-        Moves("a follower's fsync hangs", 1, static server => server.DelayDisk(20 * Second)),
-        Moves("the leader's fsync hangs", 3, static server => server.DelayDisk(20 * Second)),
-        Returns("it recovers", static context => context.Server(1).DiskJobs.ExtraLatency = 0),
-        Returns("the quorum needs it", static context => context.Kill(2)),
-        Create("a client that knows only that follower is still served", static context => ServeOnlyAddress(context, 1)),
-        Create("a client that knows only that leader is still served", static context => ServeOnlyAddress(context, 3)),
-        Stays("the sessions are local", static context =>
+        HangingFollower,
+        Hangs("the leader's", 3),
+        WithFullBacklog(HangingFollower),
+        WithFullBacklog(Hangs("the leader's", 3)),
+        Stays("a follower's fsyncs take 200 ms", static context => KeepRate(context, 1, 200_000)),
+        Stays("the leader's fsyncs take 800 ms", static context => KeepRate(context, 3, SlowFsync)),
+        Stays("the leader's backlog is often full", static context =>
         {
-            Degrade(context.Server(1));
-            Run(context, 10 * Second);
-            Check(context, IsSlow(context.Server(1)), "the disk was not found slow");
+            context.Server(3).DiskJobs.ExtraLatency = SlowFsync;
+            context.Until("the backlog is full", () => context.Server(3).Replica!.Ensemble!.IsDiskBacklogFull, ticks: 2);
+            Run(context, 8 * Second);
+        }) with { Adapt = SmallBacklog },
+        Stays("the sessions are local, and an fsync takes 14 s", static context =>
+        {
+            context.Server(1).DelayDisk(14 * Second);
+            Run(context, 16 * Second);
         }, localSessions: true),
-        Stays("single fsyncs take 2.5 s", static context =>
+        Stays("single fsyncs take 4 s", static context =>
         {
-            for (int i = 0; i < 6; i++)
+            foreach (SimulatedServer server in context.Cluster.Servers)
             {
-                context.Server(1 + (i / 2)).DelayDisk(5 * Second / 2);
-                Run(context, 3 * Second);
+                server.DelayDisk(4 * Second);
+                Run(context, 5 * Second);
             }
         }),
-        Stays("all disks are slow", static context =>
+        IsQuiet("all disks are slow", static context =>
         {
             foreach (long latency in (long[])[100_000, 200_000, SlowFsync])
             {
@@ -43,7 +47,7 @@ internal static class SlowDiskScenarios
                 Run(context, 15 * Second);
             }
         }),
-        Stays("shared storage stalls, on one member first", static context =>
+        IsQuiet("shared storage stalls, on one member first", static context =>
         {
             context.Server(1).DelayDisk(5 * Second);
             context.Commit(1);
@@ -51,7 +55,7 @@ internal static class SlowDiskScenarios
             context.Server(3).DelayDisk(5 * Second);
             Run(context, 8 * Second);
         }),
-        Stays("a process rarely gets the CPU", static context =>
+        IsQuiet("a process rarely gets the CPU", static context =>
         {
             for (int i = 0; i < 40; i++)
             {
@@ -64,65 +68,67 @@ internal static class SlowDiskScenarios
         }),
     ];
 
-    private static Scenario Moves(string fault, long sid, Action<SimulatedServer> inject) =>
-        Create($"{fault}, and clients move within 5 s", context =>
-        {
-            SimulatedClient[] clients = context.Cluster.Clients;
-            long[] sessions = Array.ConvertAll(clients, static client => client.Session);
-            SimulatedServer[] others = Array.FindAll(context.Cluster.Servers, server => server.Sid != sid);
-            foreach (SimulatedClient client in clients)
-                client.Home = 0;
-            inject(context.Server(sid));
-            Run(context, 5 * Second);
-            Check(context, clients.All(client => others.Any(client.IsServedBy)), "a client has not moved");
-            context.Until("another member leads", () => context.Leader != sid && context.Leader != 0, ticks: 3);
-            Check(context, clients.Select(static client => client.Session).SequenceEqual(sessions), "a session was lost");
-        });
-
-    private static Scenario Returns(string cause, Action<ScenarioContext> change) => Create($"clients are accepted again when {cause}", context =>
+    private static Scenario Hangs(string owner, long sid) => Create($"{owner} disk hangs for good, and no session of 6 s is lost", context =>
     {
-        SimulatedServer slow = context.Server(1);
-        Degrade(slow);
-        context.Until("the disk is found slow", () => IsSlow(slow), ticks: 2);
-        change(context);
-        context.Until("clients are accepted", () => !slow.Replica!.Ensemble!.SlowDisk.IsTrailing, ticks: 1);
-        long moves = CountMoves(context);
-        SimulatedClient client = context.Cluster.Clients[2];
-        client.MoveTo(1);
-        context.Until("the member serves and its warning ends", () => client.IsServedBy(slow) && !IsSlow(slow), ticks: 4);
-        Check(context, CountMoves(context) == moves, "a client was rejected");
-    });
+        SimulatedClient[] clients = context.Cluster.Clients;
+        long[] sessions = Array.ConvertAll(clients, static client => client.Session);
+        SimulatedServer[] others = Array.FindAll(context.Cluster.Servers, server => server.Sid != sid);
+        foreach (SimulatedClient client in clients)
+            client.Home = 0;
+        context.Server(sid).DiskJobs.IsHeld = true;
+        Run(context, 14 * Second);
+        Check(context, clients.All(client => others.Any(client.IsServedBy)), "a client has not moved");
+        Check(context, Count(context, "client-gave-up") == 0, "a client waited until it timed out");
+        Check(context, clients.Select(static client => client.Session).SequenceEqual(sessions), "a session was lost");
+        context.LosePower(sid);
+        context.Server(sid).DiskJobs.IsHeld = false;
+    }, sessionTimeout: 6000);
+
+    private static Scenario WithFullBacklog(Scenario scenario) =>
+        scenario with { Name = $"{scenario.Name} at a full backlog", Adapt = SmallBacklog };
 
     private static Scenario Stays(string situation, Action<ScenarioContext> play, bool localSessions = false) =>
         Create($"nothing moves when {situation}", context =>
         {
-            int leaders = context.Cluster.Rules.Leaders;
+            (int leaders, long moves) = (context.Cluster.Rules.Leaders, Count(context, "session-reattached"));
             play(context);
-            Check(context, CountMoves(context) == 0 && context.Cluster.Rules.Leaders == leaders, "a client or the leadership moved");
+            Check(context, Count(context, "client-left-slow-disk") == 0, "a client was disconnected");
+            Check(context, Count(context, "session-reattached") == moves, "a client has reconnected");
+            Check(context, context.Cluster.Rules.Leaders == leaders, "the leadership has moved");
         }, localSessions);
 
-    private static void ServeOnlyAddress(ScenarioContext context, long sid)
+    private static Scenario IsQuiet(string situation, Action<ScenarioContext> play) => Stays(situation, context =>
+    {
+        play(context);
+        Check(context, Count(context, "DiskSlow") == 0, "a member has reported a slow disk");
+    });
+
+    private static void KeepRate(ScenarioContext context, long sid, long latency)
     {
         SimulatedServer slow = context.Server(sid);
         SimulatedClient client = context.Cluster.Clients[sid - 1];
-        long session = client.Session;
-        Degrade(slow);
-        Run(context, 15 * Second);
-        long moves = CountMoves(context);
-        client.ExpectProgress();
-        Run(context, 40 * Second);
-        Check(context, IsSlow(slow) && CountMoves(context) == moves, "a client was disconnected again");
-        Check(context, context.Leader == 3, "the leader left its client without service while it rejoined");
-        Check(context, client.IsServedBy(slow) && client.Progress > 10 && client.Session == session, $"{client} is not served");
+        slow.DiskJobs.ExtraLatency = latency;
+        for (long end = context.Cluster.Now + (5 * Second); context.Cluster.Now < end;)
+        {
+            context.Until("the client writes", () => !client.IsQuiet);
+            long sentAt = context.Cluster.Now;
+            context.Until("the client is answered", () => client.IsQuiet);
+            Check(context, context.Cluster.Now - sentAt < latency / 4, "a write has waited for the slow disk");
+        }
+
+        Check(context, IsSlow(slow), "the disk was not found slow");
+        slow.DiskJobs.ExtraLatency = 0;
+        context.Until("the warning ends", () => !IsSlow(slow), ticks: 4);
     }
 
-    private static Scenario Create(string name, Action<ScenarioContext> play, bool localSessions = false) => new($"Slow disk: {name}", context =>
+    private static Scenario Create(
+        string name, Action<ScenarioContext> play, bool localSessions = false, int sessionTimeout = 20_000) => new($"Slow disk: {name}", context =>
     {
         SimulatedClient[] clients = context.Cluster.Clients;
         for (int i = 0; i < clients.Length; i++)
         {
             context.Cast(i, 1, 1 + (i % 3), localSessions ? OperationKind.Delete : OperationKind.Create, OperationKind.SetData);
-            clients[i].SessionTimeout = 20_000;
+            clients[i].SessionTimeout = sessionTimeout;
             clients[i].RotatesServers = true;
         }
 
@@ -132,14 +138,16 @@ internal static class SlowDiskScenarios
         play(context);
     })
     {
-        Adapt = plan => plan with { Clients = 6, Tick = 2000, ThinkTime = 50_000, LocalSessions = localSessions },
+        Adapt = plan => Defaults(plan) with { LocalSessions = localSessions },
     };
 
-    private static void Degrade(SimulatedServer server) => server.DiskJobs.ExtraLatency = SlowFsync;
+    private static RunPlan Defaults(RunPlan plan) => plan with { Clients = 6, Tick = 2000, ThinkTime = 50_000 };
+
+    private static RunPlan SmallBacklog(RunPlan plan) => AheadOfDiskScenarios.SmallBacklog(Defaults(plan));
 
     private static bool IsSlow(SimulatedServer server) => server.Replica!.Ensemble!.SlowDisk.IsSlow;
 
-    private static long CountMoves(ScenarioContext context) => context.Cluster.Probes.Hits.GetValueOrDefault(Moved);
+    private static long Count(ScenarioContext context, string probe) => context.Cluster.Probes.Hits.GetValueOrDefault(probe);
 
     private static void Run(ScenarioContext context, long microseconds) => context.Cluster.RunUntil(context.Cluster.Now + microseconds);
 

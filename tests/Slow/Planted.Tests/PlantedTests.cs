@@ -38,6 +38,14 @@ public sealed class PlantedTests
         [71] = IdentityScenarios.ReusedEpoch,
         [72] = StandaloneScenarios.BusyLock,
         [73] = StandaloneScenarios.BusyLock,
+        [80] = AheadOfDiskScenarios.PowerLosses,
+        [81] = AheadOfDiskScenarios.PowerLosses,
+        [82] = AheadOfDiskScenarios.PowerLosses,
+        [83] = AheadOfDiskScenarios.PowerLosses,
+        [84] = AheadOfDiskScenarios.PowerLosses,
+        [85] = AheadOfDiskScenarios.SyncFromFiles,
+        [86] = AheadOfDiskScenarios.FullBacklog,
+        [87] = SlowDiskScenarios.HangingFollower,
     };
 
     /// <summary>Each defect's number, run limit, expected invariants and description.</summary>

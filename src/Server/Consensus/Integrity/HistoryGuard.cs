@@ -11,6 +11,10 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     private IdentityView _identity =
         saved.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, saved.Id, saved.ChosenAt, saved.Committed, IsCommitted: true);
 
+    // While the tree is ahead of the log: an earlier state that the log has reached, and the next state that it is to reach.
+    private TreeState _logged = new(Zxid.Zero, saved.Id, saved.ChosenAt, saved.Gaps, saved.MatchedAt);
+    private TreeState _awaited;
+
     /// <summary>
     /// Whether the history has every entry that this member has acknowledged. False after a disk loss. The member then cannot vote until it
     /// has installed a leader's snapshot, because it could help to elect a leader that lacks those entries.
@@ -46,7 +50,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
 
     public bool IsQuarantineFull => _quarantineSlots <= 0;
 
-    /// <summary>The record to save for the next start.</summary>
+    /// <summary>The record to save for the next start. It describes only transactions that a power loss cannot remove from the log.</summary>
     public CommitRecord Record
     {
         get
@@ -54,11 +58,12 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
             if (Rejected is { } rejected)
                 return rejected;
 
-            Zxid committed = IsTrusted && history.Persisted < history.Agreed ? history.Persisted : history.Agreed;
-            CommitRecord record = new(committed, Guid.Empty, Zxid.Zero, Gaps) { Traits = _traits, MatchedAt = MatchedAt };
-            return _identity.Id != Guid.Empty && _identity.ChosenAt <= committed
-                ? record with { Id = _identity.Id, ChosenAt = _identity.ChosenAt }
-                : record;
+            // A member that has lost its log keeps the record of what that log contained.
+            bool hasLog = IsTrusted || history.Persisted < history.Last;
+            Zxid committed = hasLog && history.Persisted < history.Agreed ? history.Persisted : history.Agreed;
+            TreeState tree = history.Delivered > history.Persisted ? _logged : DescribeTree(history.Delivered);
+            CommitRecord record = new(committed, Guid.Empty, Zxid.Zero, tree.Gaps) { Traits = _traits, MatchedAt = tree.MatchedAt };
+            return tree.Id != Guid.Empty && tree.ChosenAt <= committed ? record with { Id = tree.Id, ChosenAt = tree.ChosenAt } : record;
         }
     }
 
@@ -77,9 +82,16 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
             _identity = tree;
     }
 
-    /// <summary>Records a gap if a committed transaction starts a new epoch. The time comes from the transaction's header.</summary>
+    /// <summary>
+    /// Call this before a committed transaction is applied. Records a gap if it starts a new epoch. The time comes from its header.
+    /// </summary>
     public void Delivered(Zxid previous, Zxid next, long time)
     {
+        if (previous <= history.Persisted)
+            _logged = _awaited = DescribeTree(previous);
+        else if (_awaited.At <= history.Persisted)
+            (_logged, _awaited) = (_awaited, DescribeTree(previous));
+
         if (next.Epoch != previous.Epoch)
             Gaps = Gaps.With(previous, next.Epoch, time);
     }
@@ -117,4 +129,9 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
             $"it has data of {other.Name} up to {other.TreeAt}, and this member has data of {Identity.Name} up to {Identity.TreeAt}");
         return true;
     }
+
+    private TreeState DescribeTree(Zxid at) => new(at, _identity.Id, _identity.ChosenAt, Gaps, MatchedAt);
+
+    /// <summary>The fields of the commit record that come from applying transactions, as of the transaction <c>At</c>.</summary>
+    private readonly record struct TreeState(Zxid At, Guid Id, Zxid ChosenAt, EpochGaps Gaps, Zxid MatchedAt);
 }

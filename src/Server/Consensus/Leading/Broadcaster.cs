@@ -75,8 +75,8 @@ internal sealed class Broadcaster(PeerContext context, History history, LearnerS
     }
 
     /// <summary>
-    /// Makes the link of the follower that forwarded the request the first to be flushed. That follower needs both its own fsync and the
-    /// commit before it can reply to its client, whereas any follower can complete the quorum.
+    /// Makes the link of the follower that forwarded the request the first to be flushed. That follower's client waits for the commit,
+    /// whereas any follower can complete the quorum.
     /// </summary>
     private void SendToRequesterFirst()
     {

@@ -51,21 +51,20 @@ internal sealed class LeaderTransfer(
         return true;
     }
 
-    /// <summary>Advances the pending transfer.</summary>
-    /// <returns>The successor, once it has acknowledged every proposal and all are committed.</returns>
-    public long? Advance()
+    /// <summary>Pauses proposals once a candidate has acknowledged the probe.</summary>
+    public void PauseIfProbed()
     {
-        if (_request is not { } request)
-            return null;
+        if (_request is not { } request || phase.IsPaused || FindSuccessor(request, request.Probe) is null)
+            return;
 
         // Base the catch-up time on the probe's round trip, because later proposals wait in the same queues.
-        if (!phase.IsPaused && FindSuccessor(request, request.Probe) is not null)
-        {
-            long estimate = Math.Min(2 * (context.Now - request.StartedAt), context.Options.SilenceMilliseconds);
-            PauseProposals(Math.Max(context.Options.CatchUpMilliseconds, estimate));
-        }
-        return phase.IsPaused && history.Committed == history.Last ? FindSuccessor(request, history.Last) : null;
+        long estimate = Math.Min(2 * (context.Now - request.StartedAt), context.Options.SilenceMilliseconds);
+        PauseProposals(Math.Max(context.Options.CatchUpMilliseconds, estimate));
     }
+
+    /// <summary>Returns the successor, once it has acknowledged every proposal and all are committed.</summary>
+    public long? FindReadySuccessor() =>
+        _request is { } request && phase.IsPaused && history.Committed == history.Last ? FindSuccessor(request, history.Last) : null;
 
     public void AbandonIfOverdue()
     {

@@ -90,9 +90,9 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         if (learner.SentTo < history.Base)
         {
             // The first transfer from the log files ends at Base, where the in-memory history begins. If new writes have advanced Base
-            // meanwhile, chasing Base could go on forever. So later transfers go up to Delivered, which is near the end of the in-memory
-            // history and takes much longer to be evicted.
-            Zxid upTo = learner.Stage == LearnerStage.Transferring ? history.Delivered : history.Base;
+            // meanwhile, chasing Base could go on forever. So later transfers go as far as the files allow, which is near the end of the
+            // in-memory history and takes much longer to be evicted.
+            Zxid upTo = learner.Stage == LearnerStage.Transferring ? history.DeliveredAndPersisted : history.Base;
             Transfer(learner, TransferKind.SendHistory, learner.SentTo, upTo);
             return;
         }

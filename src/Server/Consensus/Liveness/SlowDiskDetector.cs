@@ -2,20 +2,16 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Liveness;
 
-/// <summary>
-/// Detects that this member's disk keeps trailing a healthy quorum. A member applies only what it has fsynced, so its clients then wait
-/// for entries that the other members have long applied.
-/// </summary>
+/// <summary>Detects that this member's disk keeps trailing a healthy quorum, or has stopped completing fsyncs.</summary>
 /// <remarks>
 /// It times one entry at a time, from its commit to the local fsync. An entry that is committed before that fsync proves that the quorum
-/// does not need this disk. Observers are not timed, because they cannot see how long the quorum took.
+/// does not need this disk. An observer never reports a slow disk, because it cannot see how long the quorum took.
 /// </remarks>
 internal sealed class SlowDiskDetector(PeerContext context, History history)
 {
     private const int CheckInterval = 25;
     private const int MinTimeScale = 1500;
     private const int RecoveryTime = 5000;
-    private const int TransferInterval = 10_000;
 
     /// <summary>A late entry waits at least this many times as long as its commit took.</summary>
     private const int QuorumFactor = 4;
@@ -28,15 +24,14 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     private Zxid? _last;
     private long _checkedAt;
     private long _lateAt;
-    private long _nextTransferAt;
 
     // How long the timed entry has waited since its commit, and the total for the late entries directly before it.
     private long _waited;
     private long _waitedBefore;
     private bool _isLate;
 
-    // How long committed entries have waited since the last fsync ended.
-    private long _stalled;
+    // How long committed entries have waited since the last fsync ended, or null if none waits.
+    private long? _stalled;
     private Zxid _persisted;
 
     // Since when proposals have been pending without any commit.
@@ -46,18 +41,20 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     /// <summary>Whether the disk was found slow, and has not kept up for <see cref="RecoveryTime"/> since.</summary>
     public bool IsSlow { get; private set; }
 
-    /// <summary>Whether the disk is slow, and the latest entry shows that other members would serve clients faster.</summary>
-    public bool IsTrailing => IsSlow && (_isLate || _waitedBefore > 0);
+    /// <summary>Whether committed entries have waited for one fsync as long as a leader may be silent.</summary>
+    public bool IsStalled => _stalled >= TimeScale && _persisted == history.Persisted;
 
-    /// <summary>Whether one fsync has taken so long that requests in flight should not wait for it.</summary>
+    /// <summary>Whether committed entries have waited for one fsync so long that clients should not wait for it.</summary>
     public bool IsHanging => _stalled >= HangLimit;
 
-    public long NextCheckAt => _timed is { CommitTime: not null } ? _checkedAt + CheckInterval : long.MaxValue;
+    public long NextCheckAt => _timed is { CommitTime: not null } || _stalled < HangLimit ? _checkedAt + CheckInterval : long.MaxValue;
 
     // An operator who raises the heartbeat timeout expects longer stalls, so the limits grow with it.
     private long TimeScale => Math.Max(MinTimeScale, context.Options.HeartbeatTimeout);
 
-    private long LateLimit => TimeScale / 6;
+    private long LateLimit => TimeScale / 15;
+
+    private long SlowCommitLimit => TimeScale / 6;
 
     private long TotalLimit => TimeScale * 4 / 3;
 
@@ -92,25 +89,20 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
             TimeNext(_waitedBefore);
     }
 
-    /// <summary>Whether a leader should start a transfer now. Attempts are spaced out, because a failed one can pause writes.</summary>
-    public bool TryTakeTransfer()
-    {
-        if (!IsTrailing || context.Now - _lateAt > RecoveryTime || context.Now < _nextTransferAt)
-            return false;
-
-        _nextTransferAt = context.Now + TransferInterval;
-        return true;
-    }
-
     /// <summary>Counts only time in which the event loop ran punctually. A paused or starved process delays the log thread too.</summary>
     private void CountWait()
     {
         long elapsed = context.Now - _checkedAt;
         _checkedAt = context.Now;
         if (_timed is { CommitTime: not null } && elapsed <= 2 * CheckInterval)
-            (_waited, _stalled) = (_waited + elapsed, _stalled + elapsed);
-        if (_persisted != history.Persisted)
+            _waited += elapsed;
+
+        if (history.Committed <= history.Persisted)
+            _stalled = null;
+        else if (_stalled is null || _persisted != history.Persisted)
             (_persisted, _stalled) = (history.Persisted, 0);
+        else
+            _stalled += Math.Min(elapsed, 2 * CheckInterval);
     }
 
     /// <summary>Notices a quorum that stalls after it has committed the timed entry, as when all members share their storage.</summary>
@@ -129,7 +121,7 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     private void Evaluate(Sample timed)
     {
         long commitTime = timed.CommitTime ?? (context.Now - timed.AppendedAt);
-        bool isQuorumSlow = commitTime > LateLimit || context.Now - _uncommittedSince > LateLimit;
+        bool isQuorumSlow = commitTime > SlowCommitLimit || context.Now - _uncommittedSince > SlowCommitLimit;
         bool isPersisted = timed.Entry <= history.Persisted;
         if (isPersisted && _isLate)
             TimeNext(_waitedBefore + _waited);
@@ -159,7 +151,6 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     private void NoteKeepingUp()
     {
         TimeNext(waitedBefore: 0);
-        _stalled = 0;
         if (!IsSlow || context.Now - _lateAt < RecoveryTime)
             return;
 

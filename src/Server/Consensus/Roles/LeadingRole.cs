@@ -71,6 +71,12 @@ internal sealed class LeadingRole : Role
 
     private long MySid => Peer.Options.Sid;
 
+    /// <summary>
+    /// Whether commits wait for the leader's own disk, so that each member's limit on writes in flight slows its clients. A leader that
+    /// has stopped proposing does not wait, because its backlog cannot grow.
+    /// </summary>
+    private bool WaitsForOwnDisk => MayPropose && Peer.IsDiskBacklogFull;
+
     public override void Enter()
     {
         _pings.ScheduleNext();
@@ -275,8 +281,6 @@ internal sealed class LeadingRole : Role
 
     public bool HasSuccessor => _transfer.HasSuccessor(withFreeSpace: false);
 
-    public bool HasSuccessorWithFreeSpace => _transfer.HasSuccessor(withFreeSpace: true);
-
     public bool IsTransferringLeadership => _transfer.IsPending;
 
     public string? TransferFailure => _transfer.Failure;
@@ -318,7 +322,7 @@ internal sealed class LeadingRole : Role
 
     public void ApplyDiskPolicy()
     {
-        if (MayPropose && _disks.Apply(Peer.IsDiskFull && HasSuccessorWithFreeSpace))
+        if (MayPropose && _disks.Apply(Peer.IsDiskFull && _transfer.HasSuccessor(withFreeSpace: true)))
             TransferLeadershipTo(null);
     }
 
@@ -334,6 +338,7 @@ internal sealed class LeadingRole : Role
 
     public override void CompleteIteration()
     {
+        _transfer.PauseIfProbed();
         CommitAcknowledged();
         if (_phase.HasEnded)
             return;
@@ -346,7 +351,7 @@ internal sealed class LeadingRole : Role
 
         _pings.ServeSyncs();
         DropLaggingLearners();
-        if (_transfer.Advance() is { } successor)
+        if (_transfer.FindReadySuccessor() is { } successor)
             TransferTo(successor);
     }
 
@@ -414,6 +419,13 @@ internal sealed class LeadingRole : Role
     {
         while (_phase is { IsEstablished: true, HasEnded: false } && _commits.QuorumZxid is var zxid && zxid > Peer.History.Committed)
         {
+            if (WaitsForOwnDisk)
+            {
+                if (Peer.SlowDisk.IsStalled)
+                    TransferLeadershipTo(null);
+                return;
+            }
+
             InvariantException.Require(_commits.IsDurable(zxid), "An entry was committed before a quorum had fsynced it.");
             if (zxid != _commits.ReconfigurationZxid)
             {
@@ -476,7 +488,7 @@ internal sealed class LeadingRole : Role
     }
 
     /// <summary>
-    /// Gives up leadership if the leader's disk stalls, because the leader then applies nothing and replies to no client. It starts a
+    /// Gives up leadership if the leader's disk stalls, as a follower with such a disk would be disconnected. It starts a
     /// transfer after <c>syncLimit</c> and steps down after twice that time, unless the other voters cannot form a quorum.
     /// </summary>
     private void YieldIfDiskStalls()

@@ -30,13 +30,11 @@ internal sealed class ClientGate(
     private long _readOnlyFrom = long.MaxValue;
     private bool _rejectsHandshakes;
     private bool _rejectsClients;
+    private bool _isBlockedByDisk;
 
     public bool AreClientsHeld { get; private set; }
 
-    public long NextTickAt => Math.Min(
-        Redirect.NextSweepAt, serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom)));
-
-    public SlowDiskRedirect Redirect { get; } = new(context, applied, serving, connections);
+    public long NextTickAt => serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom));
 
     /// <summary>
     /// How long clients stay connected without a leader. This is longer than a failover. It is one tick less than <c>syncLimit</c>, to
@@ -75,7 +73,7 @@ internal sealed class ClientGate(
 
         link.KnowsReadOnly = request.ReadOnly is not null;
         bool lacksQuorum = context.Peer.LeadsWithoutQuorum;
-        if (Redirect.Rejects(link, request))
+        if (_isBlockedByDisk && !serving.IsReadOnly)
         {
             connections.Close(link, CloseReason.SlowDisk);
         }
@@ -130,6 +128,21 @@ internal sealed class ClientGate(
             Hold();
         else if (serving.CanAcceptWrites && AreClientsHeld)
             Resume();
+    }
+
+    /// <summary>
+    /// Disconnects clients if this member cannot serve them until a hanging fsync ends: it needs its disk to join a leader, and to empty a
+    /// full backlog. Their sessions would expire meanwhile. Local sessions stay, because no other member could resume them.
+    /// </summary>
+    public void DisconnectIfBlockedByDisk()
+    {
+        bool wasBlocked = _isBlockedByDisk;
+        _isBlockedByDisk = context.Ensemble.SlowDisk.IsHanging && (!serving.IsServing || context.Ensemble.IsDiskBacklogFull);
+        if (wasBlocked || !_isBlockedByDisk)
+            return;
+
+        if (connections.CloseAll(static link => NeedsLeader(link) && link.Session is not { IsLocal: true }, CloseReason.SlowDisk))
+            context.TraceService("disconnected clients: this member cannot serve them until a hanging fsync ends");
     }
 
     /// <summary>Ends read-only mode, and restarts its timer if the member is in an election and not suspended for a full disk.</summary>
@@ -200,12 +213,12 @@ internal sealed class ClientGate(
     {
         _holdUntil = long.MaxValue;
         _rejectsClients = true;
-        if (connections.CloseAll(IsAffected, CloseReason.NotServing))
+        if (connections.CloseAll(NeedsLeader, CloseReason.NotServing))
             context.TraceService($"disconnected all clients: {reason}");
-
-        static bool IsAffected(ClientLink link) =>
-            link.Stage != LinkStage.Closed && !link.IsReadOnly && (link.Stage != LinkStage.Connecting || link.IsHeld);
     }
+
+    private static bool NeedsLeader(ClientLink link) =>
+        link.Stage != LinkStage.Closed && !link.IsReadOnly && (link.Stage != LinkStage.Connecting || link.IsHeld);
 
     private void EndReadOnly(string reason)
     {

@@ -96,8 +96,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     /// </summary>
     private (long Sid, Zxid MovedAt) Move(long id, long sid, in (long Sid, Zxid MovedAt) owner)
     {
-        Zxid admittedUpTo = sid == context.OwnSid ? applied.LastProcessed : context.Peer.LastCommitted;
-        if (owner.Sid == sid && owner.MovedAt > admittedUpTo)
+        if (owner.Sid == sid && owner.MovedAt > applied.LastProcessed)
             return owner;
 
         proposer.Begin();

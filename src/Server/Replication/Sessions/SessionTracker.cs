@@ -155,6 +155,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     /// <summary>Starts tracking a newly created global session. It replaces a local session with the same id.</summary>
     public void Opened(Session session)
     {
+        // This member may have opened the session before a power loss removed the transaction from its log.
+        _ids.SkipPast(session.Id);
         if (Local.TryReplace(session) || serving.IsLeading)
             Touch(session);
     }

@@ -10,7 +10,7 @@ internal sealed class LearnerRequests(
     ReplicaContext context, AppliedState applied, ServingState serving, SessionTracker sessions, SessionOwners owners, Proposer proposer,
     SyncTracker syncs)
 {
-    /// <summary>Pending session validations, ordered by the zxid that must be committed before each is answered.</summary>
+    /// <summary>Pending session validations, ordered by the zxid that must be applied before each is answered.</summary>
     private readonly PriorityQueue<(PeerLink Learner, RevalidateRequest Request), Zxid> _revalidations = new();
 
     /// <summary>Requests that arrived while the leader could not propose, as during a leadership transfer.</summary>
@@ -49,7 +49,7 @@ internal sealed class LearnerRequests(
     public void RespondToRevalidations()
     {
         while (serving.IsLeading && _revalidations.TryPeek(out (PeerLink Learner, RevalidateRequest Request) next, out Zxid until)
-            && MayRespond(next.Request.SessionId, until))
+            && (until <= applied.LastProcessed || context.InFlight.Proposals.Count == 0))
         {
             _revalidations.Dequeue();
             if (applied.TryGetLiveSession(next.Request.SessionId, out _))
@@ -112,13 +112,6 @@ internal sealed class LearnerRequests(
             context.InFlight.Relays.Remove(relay);
     }
 
-    /// <summary>
-    /// A live session does not wait for this leader's own disk, because the learner applies all earlier commits before it admits the client.
-    /// Any other session may be created by a transaction that is not applied here yet.
-    /// </summary>
-    private bool MayRespond(long session, Zxid until) => context.InFlight.Proposals.Count == 0
-        || until <= (applied.TryGetLiveSession(session, out _) ? context.Peer.LastCommitted : applied.LastProcessed);
-
     private void HoldBack(in HeldBack request, int length)
     {
         _heldBackBytes += length;
@@ -133,7 +126,7 @@ internal sealed class LearnerRequests(
     }
 
     /// <summary>
-    /// Records that a session has moved to the learner. The answer is delayed until the session's earlier writes are committed. Otherwise the
+    /// Records that a session has moved to the learner. The answer is delayed until the session's earlier writes are applied. Otherwise the
     /// client could conclude that they failed and repeat them.
     /// </summary>
     private void Take(PeerLink learner, RevalidateRequest request)

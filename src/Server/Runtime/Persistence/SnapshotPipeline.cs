@@ -95,9 +95,11 @@ internal sealed class SnapshotPipeline(
         return _requested.Task;
     }
 
-    /// <summary>Starts a postponed snapshot once a leader is established. A member calls this after each event loop iteration.</summary>
+    /// <summary>Continues a snapshot that waits for the log or for a leader. A member calls this after each event loop iteration.</summary>
     public void CheckStatus()
     {
+        PublishWhenLogged();
+
         // A requested snapshot may have had to wait while another was being sent to a learner, so try again.
         ServeRequest();
         if (_isCommitted || !replica.Status.IsEstablished)
@@ -126,6 +128,7 @@ internal sealed class SnapshotPipeline(
         _writer = writer;
         _last = replica.LastProcessed;
         writer.Begin(replica.BeginSnapshot());
+        PublishWhenLogged();
         post(new LoopInput(LoopInputKind.SnapshotNext));
     }
 
@@ -207,6 +210,12 @@ internal sealed class SnapshotPipeline(
     {
         request?.SetException(new InvalidOperationException(reason));
         request = null;
+    }
+
+    private void PublishWhenLogged()
+    {
+        if (_writer is not null && replica.MayPublishSnapshot(_last!.Value))
+            _writer.AllowPublishing();
     }
 
     private void ServeRequest()

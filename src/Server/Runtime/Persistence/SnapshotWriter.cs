@@ -24,6 +24,7 @@ internal sealed class SnapshotWriter : IDisposable
     private TimeSpan _spent;
     private int _sincePause;
     private bool _hasAll;
+    private bool _mayPublish;
     private bool _isAbandoned;
     private volatile bool _isComplete;
     private volatile bool _isOutOfSpace;
@@ -69,6 +70,19 @@ internal sealed class SnapshotWriter : IDisposable
             _hasAll = !more;
             Monitor.Pulse(_gate);
             return more && _free.Count > 0;
+        }
+    }
+
+    /// <summary>Lets the thread complete the file once it has all slices. Runs on the event loop.</summary>
+    public void AllowPublishing()
+    {
+        if (_mayPublish)
+            return;
+
+        lock (_gate)
+        {
+            _mayPublish = true;
+            Monitor.Pulse(_gate);
         }
     }
 
@@ -164,7 +178,7 @@ internal sealed class SnapshotWriter : IDisposable
     {
         lock (_gate)
         {
-            while (_full.Count == 0 && !_hasAll && !_isAbandoned)
+            while (_full.Count == 0 && !(_hasAll && _mayPublish) && !_isAbandoned)
                 Monitor.Wait(_gate);
             return _isAbandoned ? null : _full.TryDequeue(out FrameBuffer? buffer) ? buffer : null;
         }

@@ -152,12 +152,13 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Commit_is_delivered_only_once_durable_and_an_out_of_order_commit_closes_the_link()
+    public void Commit_is_delivered_before_it_is_durable_and_an_out_of_order_commit_closes_the_link()
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
         link.Receive(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000001");
-        Assert.Empty(script.Delivered);
+        Assert.Single(script.Delivered);
+        Assert.Empty(link.TakeSent());
         script.RunIteration(core => core.Persisted(Z(1, 2)));
         Assert.Single(script.Delivered);
         link.Receive("Commit 0x100000003");

@@ -322,7 +322,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Leader_with_a_slow_disk_commits_on_follower_acks_and_delivers_after_its_own_write()
+    public void Leader_with_a_slow_disk_commits_on_follower_acks_and_delivers_before_its_own_write()
     {
         (CoreScript script, ScriptLink follower) = Established(voters: 3);
         ScriptLink second = script.AcceptLearner(isCoordination: true, sid: 2, accepted: 1);
@@ -333,8 +333,6 @@ public sealed class LeaderScriptTests
         Assert.NotEqual(zxid, script.Core.LastCommitted);
         second.Receive($"Ack {zxid}");
         Assert.Equal(zxid, script.Core.LastCommitted);
-        Assert.Empty(script.Delivered);
-        script.Release();
         Assert.Single(script.Delivered);
     }
 
