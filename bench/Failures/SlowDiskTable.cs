@@ -5,12 +5,13 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Failures;
 
-/// <summary>Nine instances share a lock while one member's fsyncs take 800 ms.</summary>
+/// <summary>Nine instances share a lock while one member's fsyncs are slow.</summary>
 internal sealed class SlowDiskTable(string[] only) : FailureTable(
-    "disk", only, "One slow disk (target: 70% after 5 s)",
-    "System", "Slow disk", "Grants/s before", "First 5 s", "Next 3 s", "Rate kept", "Failed requests")
+    "disk", only, "One slow disk (target: 90% of the rate, no failure)",
+    "System", "Slow disk", "Fsync ms", "Grants/s before", "Grants/s during", "Rate kept", "Failed requests")
 {
     private static readonly string[] Roles = ["follower", "leader"];
+    private static readonly int[] Delays = [200, 800];
 
     public override async Task MeasureAsync(Deployment coordination, Deployment apache)
     {
@@ -22,11 +23,14 @@ internal sealed class SlowDiskTable(string[] only) : FailureTable(
             using Application own = deployment.Start("locks");
             using Application? stock = deployment.IsApache ? null : deployment.StartCurator("locks");
             foreach (string role in roles)
-                await MeasureFaultAsync(deployment, stock is null ? [own] : [own, stock], role);
+            {
+                foreach (int delay in Delays)
+                    await MeasureFaultAsync(deployment, stock is null ? [own] : [own, stock], role, delay);
+            }
         }
     }
 
-    private async Task MeasureFaultAsync(Deployment deployment, Application[] applications, string role)
+    private async Task MeasureFaultAsync(Deployment deployment, Application[] applications, string role, int delay)
     {
         ServerProcess member = deployment.AwaitMember(role == "leader");
         ServerProcess[] places = [.. deployment.Ensemble.Servers.SelectMany(static server => Enumerable.Repeat(server, 3))];
@@ -38,25 +42,18 @@ internal sealed class SlowDiskTable(string[] only) : FailureTable(
         var contests = Task.WhenAll(groups.Select(group => ContendAsync(group, clock, stop.Token)));
         await Task.Delay(TimeSpan.FromSeconds(3));
         double faultAt = clock.Elapsed.TotalSeconds;
-        await DelayFsyncsAsync(member, TimeSpan.FromSeconds(8));
+        await DelayFsyncsAsync(member, delay, TimeSpan.FromSeconds(8));
         await stop.CancelAsync();
         foreach ((int index, Completion[] requests) in (await contests).Index())
         {
             double Rate(double from, double to) =>
                 requests.Count(request => !request.Failed && request.At >= faultAt + from && request.At < faultAt + to) / (to - from);
-            (double before, double during, double after) = (Rate(-2, 0), Rate(0, 5), Rate(5, 8));
+            (double before, double during) = (Rate(-2, 0), Rate(0, 8));
+            int failed = requests.Count(static request => request.Failed);
             Add(
-                deployment.IsApache ? null : before > 0 && after >= 0.7 * before,
-                index == 0 ? deployment.Name : "Curator on Coordination", role, Table.Rounded(before), Table.Rounded(during),
-                Table.Rounded(after), Table.Percent(after / before), $"{requests.Count(static request => request.Failed)}");
-        }
-
-        // A member that has handed over its clients does not take new ones at once, but the next row needs clients on every member.
-        if (!deployment.IsApache)
-        {
-            member.Stop();
-            member.Relaunch();
-            deployment.Ensemble.AwaitLeader();
+                deployment.IsApache ? null : before > 0 && during > 0.9 * before && failed == 0,
+                index == 0 ? deployment.Name : "Curator on Coordination", role, $"{delay}", Table.Rounded(before), Table.Rounded(during),
+                Table.Percent(during / before), $"{failed}");
         }
     }
 
@@ -75,12 +72,12 @@ internal sealed class SlowDiskTable(string[] only) : FailureTable(
         return [.. requests];
     }
 
-    private static async Task DelayFsyncsAsync(ServerProcess member, TimeSpan duration)
+    private static async Task DelayFsyncsAsync(ServerProcess member, int milliseconds, TimeSpan duration)
     {
         string[] arguments =
         [
             $"{duration.TotalSeconds}", "strace", "-f", "-p", $"{member.Id}", "-e", "trace=fsync,fdatasync",
-            "-e", "inject=fsync,fdatasync:delay_enter=800000",
+            "-e", $"inject=fsync,fdatasync:delay_enter={milliseconds * 1000}",
         ];
         using Process strace = Process.Start(new ProcessStartInfo("timeout", arguments) { RedirectStandardError = true, UseShellExecute = false })!;
         string trace = await strace.StandardError.ReadToEndAsync();

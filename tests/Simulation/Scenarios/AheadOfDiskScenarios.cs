@@ -81,7 +81,7 @@ internal static class AheadOfDiskScenarios
         LosePower(context, leader.Sid);
     })
     {
-        Adapt = static plan => plan with { Tick = 2000, Voters = 5, HistoryBytes = 1 },
+        Adapt = static plan => plan with { Tick = 500, Voters = 5, HistoryBytes = 1 },
     };
 
     public static readonly Scenario SyncFromSnapshot = new("Ahead of its disk: the leader sends its tree, and loses power", static context =>
@@ -91,7 +91,7 @@ internal static class AheadOfDiskScenarios
         LosePower(context, leader.Sid);
     })
     {
-        Adapt = static plan => plan with { Tick = 2000, Voters = 5, ForceSnapshot = true },
+        Adapt = static plan => plan with { Tick = 500, Voters = 5, ForceSnapshot = true },
         CoverageProbes = [PowerLost],
     };
 

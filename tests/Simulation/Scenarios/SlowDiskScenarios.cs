@@ -27,6 +27,9 @@ internal static class SlowDiskScenarios
         }) with { Adapt = SmallBacklog },
         Stays("the sessions are local, and an fsync takes 14 s", static context =>
         {
+            // Its clients only read, because a write in flight closes the connection when the member loses its leader.
+            context.Cast(0, 1, 1, OperationKind.GetData);
+            context.Cast(3, 1, 1, OperationKind.GetData);
             context.Server(1).DelayDisk(14 * Second);
             Run(context, 16 * Second);
         }, localSessions: true),

@@ -188,12 +188,12 @@ internal sealed class SimulatedEnsemble
         $"{Notifications.Count} notifications, {string.Join(", ", Peers.Select(static peer => $"{peer.Sid}: {peer.Transfers.Count} transfers"))}, "
         + string.Join(", ", Wires.Select(static wire => $"{wire.Up.From.Sid}-{wire.Up.To.Sid}: {wire.Up.InFlight.Count} up, {wire.Down.InFlight.Count} down"));
 
-    /// <summary>Runs steps until all running servers serve under one leader and have applied all of its entries.</summary>
+    /// <summary>Runs steps until all running servers serve under one leader and have logged and applied all of its entries.</summary>
     public void Settle() => Until(
         () => Leader is { } leader && leader.Core!.LastCommitted == leader.Core.History.Last
             && Peers.Where(static peer => peer.Core is not null).All(peer =>
                 peer is { IsServing: true } && peer.Core!.Status.Leader == leader.Sid && peer.Tree.Count == leader.Tree.Count
-                && peer.Core.History.Delivered == leader.Core.LastCommitted),
+                && peer.Core.History.DeliveredAndPersisted == leader.Core.LastCommitted),
         "all together");
 
     private void AddDelivery(List<Action> choices, Wire wire, Pipe pipe)

@@ -239,16 +239,10 @@ public sealed class EnsembleFailoverTests
         ScriptedMember other = cluster.Followers[0];
         TestClient writer = other.Connect();
         TestClient moving = former.Connect();
-        TestClient slow = next.Connect();
         cluster.Settle();
 
-        // Allow no responses per event loop iteration, so the read stays unanswered and keeps the leader from applying the next write.
-        next.Replica!.ResponseBudget = new NoShare();
-        slow.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
-        slow.Send(OpCode.Exists, new ExistsRequest("/a", false));
-        slow.Send(OpCode.Create, new CreateRequest("/b", [], Acl.Open, CreateMode.Persistent));
-        cluster.Drain();
-        Assert.True(next.Replica.LastProcessed < next.Replica.Ensemble!.LastCommitted);
+        next.HoldApplying();
+        Assert.True(next.Replica!.LastProcessed < next.Replica.Ensemble!.LastCommitted);
         cluster.Crash(former);
         cluster.Until(() => next.Replica.Status is { State: PeerState.Leading, IsEstablished: true } && other.Replica!.IsServing, "another leader");
         writer.Send(OpCode.Create, new CreateRequest("/c", [], Acl.Open, CreateMode.Persistent));
@@ -257,15 +251,9 @@ public sealed class EnsembleFailoverTests
         cluster.Drain();
         Assert.False(next.Replica.IsServing);
 
-        next.Replica.ResponseBudget = null;
-        next.RunIteration(static replica => replica.ProcessWaiting());
+        next.ResumeApplying();
         Assert.Equal("/c", writer.Next().Read<CreateResponse>().Path);
         Assert.Equal(moving.SessionId, moved.ReadConnectResponse().SessionId);
         cluster.Settle();
-    }
-
-    private sealed class NoShare : IResponseBudget
-    {
-        public bool TryTake(ClientLink link, int length) => false;
     }
 }

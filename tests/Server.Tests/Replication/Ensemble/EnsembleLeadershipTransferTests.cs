@@ -75,7 +75,7 @@ public sealed class EnsembleLeadershipTransferTests
         ScriptedMember successor = cluster.Followers[0];
         TestClient writer = leader.Connect();
         cluster.Settle();
-        leader.IsDiskHeld = true;
+        leader.HoldApplying();
         TestClient earlier = cluster.Followers[1].Connect();
         writer.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         TestClient back = successor.Accept();
@@ -98,7 +98,7 @@ public sealed class EnsembleLeadershipTransferTests
         ScriptedMember successor = cluster.Followers[0];
         TestClient earlier = cluster.Followers[1].Connect();
         cluster.Settle();
-        leader.IsDiskHeld = true;
+        leader.HoldApplying();
         TestClient back = leader.Accept();
         back.SendConnect(new ConnectRequest(0, 0, 30_000, earlier.SessionId, earlier.Handshake.Password, false));
         cluster.Drain();
@@ -106,7 +106,7 @@ public sealed class EnsembleLeadershipTransferTests
 
         leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(successor.Sid)));
         cluster.Until(() => successor.IsLeading, "the successor leads");
-        leader.IsDiskHeld = false;
+        leader.ResumeApplying();
         Assert.Equal(earlier.SessionId, back.ReadConnectResponse().SessionId);
         Assert.Equal("/b", back.CreateOrFail("/b"));
         Assert.Equal(CloseReason.None, back.Closed);

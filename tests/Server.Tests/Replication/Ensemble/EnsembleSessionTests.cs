@@ -104,33 +104,33 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// The session's creation is durable on a quorum but not yet on the leader, which must not report the session as missing.
+    /// The session's creation is committed but not yet applied on the leader, which must not report the session as missing.
     /// </summary>
     [Fact]
-    public void Leader_with_a_slow_disk_resumes_a_session_that_only_the_followers_have_persisted_so_far()
+    public void Leader_resumes_a_session_that_only_the_followers_have_applied_so_far()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
-        leader.IsDiskHeld = true;
+        leader.HoldApplying();
         TestClient atFollower = cluster.Followers[0].Connect();
         TestClient atLeader = BeginResume(atFollower, leader);
         cluster.Drain();
         Assert.Equal(0, atLeader.Waiting);
         Assert.Equal(CloseReason.None, atLeader.Closed);
 
-        leader.IsDiskHeld = false;
+        leader.ResumeApplying();
         Assert.Equal(atFollower.SessionId, atLeader.ReadConnectResponse().SessionId);
         Assert.Equal("/a", atLeader.CreateOrFail("/a"));
     }
 
-    /// <summary>The client moves to another server before the session's creation is durable on the leader.</summary>
+    /// <summary>The client moves to another server before the session's creation is applied on the leader.</summary>
     [Fact]
-    public void Old_connection_of_a_moved_session_is_rejected_even_before_the_leader_has_persisted_the_session()
+    public void Old_connection_of_a_moved_session_is_rejected_even_before_the_leader_has_applied_the_session()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
         ScriptedMember[] followers = cluster.Followers;
-        leader.IsDiskHeld = true;
+        leader.HoldApplying();
         TestClient old = followers[0].Connect();
         TestClient back = BeginResume(old, followers[1]);
         cluster.Drain();
@@ -139,14 +139,14 @@ public sealed class EnsembleSessionTests
         cluster.Drain();
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
 
-        leader.IsDiskHeld = false;
+        leader.ResumeApplying();
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
         Assert.Equal("/a", back.CreateOrFail("/a"));
         Assert.Equal(["a", "zookeeper"], back.Children("/").Order(StringComparer.Ordinal));
     }
 
     /// <summary>
-    /// The followers could commit without the leader's disk, but requests that need the leader's tree would never be answered.
+    /// The followers could commit without the leader's disk, but its backlog would fill up.
     /// </summary>
     [Fact]
     public void Leader_with_a_hanging_disk_is_replaced()
@@ -213,17 +213,17 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// The leader has confirmed that the session is valid, but the follower delays its handshake response until it has logged everything
+    /// The leader has confirmed that the session is valid, but the follower delays its handshake response until it has applied everything
     /// that was committed by then.
     /// </summary>
     [Fact]
-    public void A_session_does_not_expire_while_its_client_waits_for_a_followers_slow_disk()
+    public void A_session_does_not_expire_while_its_client_waits_for_a_lagging_follower()
     {
         ScriptedEnsemble cluster = new(syncLimit: 100);
         ScriptedMember slow = cluster.Followers[1];
         TestClient old = cluster.Followers[0].Connect(timeout: Timeout);
         cluster.Settle();
-        slow.IsDiskHeld = true;
+        slow.HoldApplying();
         old.CreateOrFail("/a");
         old.Disconnect();
         TestClient back = slow.Accept();
@@ -232,7 +232,7 @@ public sealed class EnsembleSessionTests
         Assert.Equal(0, back.Waiting);
         Assert.Equal(0, cluster.Leader.Replica!.Statistics.SessionsExpired);
 
-        slow.IsDiskHeld = false;
+        slow.ResumeApplying();
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
         Assert.Equal("/b", back.CreateOrFail("/b"));
     }
@@ -366,17 +366,34 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
+    public void Member_does_not_reuse_the_id_of_a_session_that_a_power_loss_removed_from_its_log()
+    {
+        // The constant seed stands for a clock that was set back.
+        ScriptedEnsemble cluster = new(options: static options => options with { SessionIdSeedMilliseconds = 1 });
+        ScriptedMember slow = cluster.Followers[0];
+        cluster.Leader.Connect();
+        cluster.Settle();
+        slow.IsDiskHeld = true;
+        long first = slow.Connect().SessionId;
+        cluster.Crash(slow);
+        slow.IsDiskHeld = false;
+        slow.Start();
+        cluster.Settle();
+        Assert.NotEqual(first, slow.Connect().SessionId);
+    }
+
+    [Fact]
     public void Server_refuses_a_client_that_has_seen_a_later_zxid()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember slow = cluster.Followers[0];
-        slow.IsDiskHeld = true;
+        slow.HoldApplying();
         TestClient client = cluster.Leader.Connect();
         long seen = client.Create("/a").Zxid;
         TestClient refused = slow.Accept();
         refused.SendConnect(new ConnectRequest(0, seen, 10_000, client.SessionId, client.Handshake.Password, false));
         Assert.Equal(CloseReason.ClientAhead, refused.Closed);
-        slow.IsDiskHeld = false;
+        slow.ResumeApplying();
         cluster.Settle();
         Assert.Equal(client.SessionId, slow.Reattach(client, seen).SessionId);
     }

@@ -96,7 +96,7 @@ public sealed class ObserverMasterTests
     {
         ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, syncLimit: 20);
         ScriptedMember master = MasterOf(cluster, cluster[4]);
-        master.IsDiskHeld = true;
+        master.HoldApplying();
         TestClient client = cluster[4].Connect(timeout: 400);
         for (int i = 0; i < 20; i++)
         {
@@ -105,7 +105,7 @@ public sealed class ObserverMasterTests
         }
 
         Assert.False(master.Replica!.State.Sessions.TryGet(client.SessionId, out _));
-        master.IsDiskHeld = false;
+        master.ResumeApplying();
         cluster.Settle();
         Assert.Equal(ErrorCode.Ok, client.Exists("/").Error);
     }

@@ -113,7 +113,7 @@ public sealed class ResumeRetryTests
         AssertResumed(cluster, old, back);
     }
 
-    /// <summary>The leader has approved the first resume attempt, but the server's disk is too slow to complete that handshake.</summary>
+    /// <summary>The leader has approved the first resume attempt, but the server has not applied enough to complete that handshake.</summary>
     [Fact]
     public void Later_of_two_resume_attempts_gets_the_session_even_if_the_epoch_changes_meanwhile()
     {
@@ -122,7 +122,7 @@ public sealed class ResumeRetryTests
         ScriptedMember home = cluster.Followers[0];
         TestClient old = cluster.Followers[1].Connect();
         cluster.Settle();
-        home.IsDiskHeld = true;
+        home.HoldApplying();
         TestClient given = BeginResume(old, home);
         cluster.Drain();
         TestClient back = BeginResume(old, home);
@@ -130,7 +130,7 @@ public sealed class ResumeRetryTests
         // The same leader starts a new epoch without having received the second revalidation.
         leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(leader.Sid)));
         cluster.Until(() => !home.Replica!.IsServing, "the follower stops serving");
-        home.IsDiskHeld = false;
+        home.ResumeApplying();
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
         Assert.Equal(CloseReason.SessionMovedHere, given.Closed);
         Assert.Equal("/b", back.CreateOrFail("/b"));

@@ -66,6 +66,23 @@ internal sealed class ScriptedMember : IClientHost
         DeliverFrames();
     }
 
+    /// <summary>Keeps the server from applying commits, with a read that gets no time and must be answered before the next write.</summary>
+    public void HoldApplying()
+    {
+        TestClient client = Connect();
+        Replica!.ResponseBudget = new NoShare();
+        client.Send(OpCode.Delete, new DeleteRequest("/missing", -1));
+        client.Send(OpCode.Exists, new ExistsRequest("/missing", false));
+        client.Send(OpCode.Delete, new DeleteRequest("/missing", -1));
+        _ensemble.Drain();
+    }
+
+    public void ResumeApplying()
+    {
+        Replica!.ResponseBudget = null;
+        RunIteration(static replica => replica.ProcessWaiting());
+    }
+
     /// <summary>Opens a connection without a handshake.</summary>
     public TestClient Accept()
     {
@@ -132,5 +149,10 @@ internal sealed class ScriptedMember : IClientHost
         Trace.AddRange(replica.Ensemble!.Outbox.Trace.Select(static trace => trace.Detail));
         for (int i = 0; i < replica.Ensemble.Outbox.Log.Entries.Count; i++)
             _ensemble.Entries[replica.Ensemble.Outbox.Log.Entries[i].Zxid] = replica.Ensemble.Outbox.Log[i].ToArray();
+    }
+
+    private sealed class NoShare : IResponseBudget
+    {
+        public bool TryTake(ClientLink link, int length) => false;
     }
 }

@@ -12,7 +12,7 @@ public sealed class HangingDiskTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Member_with_a_hanging_disk_still_serves_reads_and_does_not_block_writes_through_other_members(bool isLeaders)
+    public async Task Member_with_a_hanging_disk_still_serves_reads_and_writes(bool isLeaders)
     {
         using ManualResetEventSlim hangs = new();
         using ManualResetEventSlim responses = new();
@@ -35,9 +35,9 @@ public sealed class HangingDiskTests
             Assert.Equal(ErrorCode.Ok, (await atQuick.CreateAsync("/meanwhile", [2])).Header.Error);
             Assert.True(hangs.Wait(Hang.Limit, TestContext.Current.CancellationToken));
             Assert.Equal([1], await atSlow.ReadAsync("/before"));
-
-            // A server applies an entry only after it is durable on its own disk.
-            Assert.Null(await atSlow.ReadAsync("/meanwhile"));
+            Assert.Equal(ErrorCode.Ok, (await atSlow.CreateAsync("/own", [4])).Header.Error);
+            Assert.Equal([2], await atSlow.ReadAsync("/meanwhile"));
+            Assert.True(await slow.InspectAsync(static replica => replica.LastProcessed > replica.Ensemble!.History.Persisted));
         }
         finally
         {

@@ -185,6 +185,25 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
             client, Enumerable.Range(0, megabytes * Megabyte / size).Select(_ => new MultiOperation(OpCode.SetData, $"/n{random.Next(count)}", value)));
     }
 
+    /// <summary>A follower's client overwrites a full tree with more data than the leader's heap holds.</summary>
+    [Theory]
+    [InlineData(100)]
+    [InlineData(600_000)]
+    public async Task Leader_with_a_slow_or_hanging_disk_stays_within_its_heap(int milliseconds)
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192, fsyncs: true);
+        int leader = await servers.ServeAsync();
+        using RawClient client = await servers.ConnectAsync((leader + 1) % 3);
+        await client.FillTreeAsync(Megabyte);
+        MultiOperation write = new(OpCode.SetData, "/n0", new byte[Megabyte]);
+
+        await using (await servers.Members[leader].DelayFsyncsAsync(TimeSpan.FromMilliseconds(milliseconds)))
+            await WriteAllAsync(client, Enumerable.Repeat(write, 250));
+
+        await servers.ServeAsync();
+        Assert.False(servers.Members[leader].HasLogged(nameof(OutOfMemoryException)));
+    }
+
     /// <summary>The clients ask for 2 million watches, and for as many again on another member, as they would after a reconnect.</summary>
     [Fact]
     public async Task Leaked_watches_are_rejected_while_locks_keep_working()
