@@ -32,7 +32,7 @@ internal sealed class CappedServers(ProcessEnsemble ensemble, Dictionary<string,
                 ["initLimit"] = "30",
                 ["syncLimit"] = "30",
                 ["forceSync"] = fsyncs ? "yes" : "no",
-                ["coordination.heartbeatTimeout"] = "0",
+                ["coordination.heartbeatTimeout"] = settings?.GetValueOrDefault("coordination.heartbeatTimeout") ?? "0",
             },
         });
         return new(ensemble, environment);

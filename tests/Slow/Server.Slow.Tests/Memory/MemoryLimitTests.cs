@@ -191,7 +191,8 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     [InlineData(600_000)]
     public async Task Leader_with_a_slow_or_hanging_disk_stays_within_its_heap(int milliseconds)
     {
-        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192, fsyncs: true);
+        Dictionary<string, string> settings = new() { ["coordination.heartbeatTimeout"] = "1500" };
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192, fsyncs: true, settings);
         int leader = await servers.ServeAsync();
         using RawClient client = await servers.ConnectAsync((leader + 1) % 3);
         await client.FillTreeAsync(Megabyte);
