@@ -17,6 +17,29 @@ internal static class SlowDiskScenarios
         Hangs("the leader's", 3),
         WithFullBacklog(HangingFollower),
         WithFullBacklog(Hangs("the leader's", 3)),
+        Create("clients leave a member that rejoins with fsyncs of 2 s", static context =>
+        {
+            SimulatedClient[] clients = context.Cluster.Clients;
+            foreach (SimulatedClient client in clients)
+                client.Home = 0;
+            ChangeLeaderBesideSlowDisk(context, 2 * Second);
+            Check(context, clients.All(client => client.IsServedBy(context.Server(2)) || client.IsServedBy(context.Server(3))), "a client still waits");
+        }),
+        Create("clients stay on a member that rejoins with fsyncs of 200 ms", static context =>
+        {
+            ChangeLeaderBesideSlowDisk(context, 200_000);
+            Check(context, Count(context, "client-left-slow-disk") == 0, "a client was disconnected");
+        }),
+        Stays("an observer reports an fsync of 5 s", static context =>
+        {
+            context.Server(4).DelayDisk(5 * Second);
+            Run(context, 2 * Second);
+            Check(context, !IsSlow(context.Server(4)), "the warning came early");
+            Run(context, 2 * Second);
+            Check(context, IsSlow(context.Server(4)), "the disk was not found slow");
+            Run(context, 8 * Second);
+            Check(context, !IsSlow(context.Server(4)), "the warning has not ended");
+        }) with { Adapt = static plan => Defaults(plan) with { Observers = 1 } },
         Stays("a follower's fsyncs take 200 ms", static context => KeepRate(context, 1, 200_000)),
         Stays("the leader's fsyncs take 800 ms", static context => KeepRate(context, 3, SlowFsync)),
         Stays("the leader's backlog is often full", static context =>
@@ -105,6 +128,16 @@ internal static class SlowDiskScenarios
         play(context);
         Check(context, Count(context, "DiskSlow") == 0, "a member has reported a slow disk");
     });
+
+    private static void ChangeLeaderBesideSlowDisk(ScenarioContext context, long latency)
+    {
+        SimulatedServer slow = context.Server(1);
+        slow.DiskJobs.ExtraLatency = latency;
+        context.Until("the disk is found slow", () => IsSlow(slow), ticks: 4);
+        context.Server(3).RunIteration(static replica => replica.Ensemble!.TransferLeadershipTo(2));
+        Run(context, 5 * Second);
+        slow.DiskJobs.ExtraLatency = 0;
+    }
 
     private static void KeepRate(ScenarioContext context, long sid, long latency)
     {

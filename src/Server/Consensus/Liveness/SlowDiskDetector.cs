@@ -5,7 +5,7 @@ namespace Coordination.Server.Consensus.Liveness;
 /// <summary>Detects that this member's disk keeps trailing a healthy quorum, or has stopped completing fsyncs.</summary>
 /// <remarks>
 /// It times one entry at a time, from its commit to the local fsync. An entry that is committed before that fsync proves that the quorum
-/// does not need this disk. An observer never reports a slow disk, because it cannot see how long the quorum took.
+/// does not need this disk. An observer reports only a hanging disk, because it cannot see how long the quorum took.
 /// </remarks>
 internal sealed class SlowDiskDetector(PeerContext context, History history)
 {
@@ -47,6 +47,9 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
     /// <summary>Whether committed entries have waited for one fsync so long that clients should not wait for it.</summary>
     public bool IsHanging => _stalled >= HangLimit;
 
+    /// <summary>How long clients should wait for this disk at most, in milliseconds.</summary>
+    public long HangLimit => TimeScale * 2;
+
     public long NextCheckAt => _timed is { CommitTime: not null } || _stalled < HangLimit ? _checkedAt + CheckInterval : long.MaxValue;
 
     // An operator who raises the heartbeat timeout expects longer stalls, so the limits grow with it.
@@ -58,8 +61,6 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
 
     private long TotalLimit => TimeScale * 4 / 3;
 
-    private long HangLimit => TimeScale * 2;
-
     /// <summary>Call this at the end of each event loop iteration, after its last append.</summary>
     public void Check()
     {
@@ -68,6 +69,8 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
 
         CountWait();
         WatchCommits();
+        if (context.Status.State == PeerState.Observing)
+            CheckAsObserver();
 
         // Slow fsyncs that are far apart do not add up.
         if (!IsSlow && context.Now - _lateAt > RecoveryTime)
@@ -112,6 +115,19 @@ internal sealed class SlowDiskDetector(PeerContext context, History history)
             (_committed, _uncommittedSince) = (history.Committed, null);
         if (history.Last > history.Committed)
             _uncommittedSince ??= context.Now;
+    }
+
+    private void CheckAsObserver()
+    {
+        if (!IsHanging)
+        {
+            NoteKeepingUp();
+            return;
+        }
+
+        if (!IsSlow)
+            context.Note(PeerTraceKind.DiskSlow, context.Options.Sid, Invariant($"an fsync in '{context.Options.LogDirectory}' has taken {_stalled} ms"));
+        (IsSlow, _lateAt) = (true, context.Now);
     }
 
     private Sample? WithCommitTime(Sample? sample) => sample is { CommitTime: null } open && open.Entry <= history.Committed

@@ -28,6 +28,7 @@ internal sealed class ClientGate(
     private long _holdUntil = long.MaxValue;
     private long _holdHandshakesUntil = long.MaxValue;
     private long _readOnlyFrom = long.MaxValue;
+    private long _pausedAt;
     private bool _rejectsHandshakes;
     private bool _rejectsClients;
     private bool _isBlockedByDisk;
@@ -106,6 +107,7 @@ internal sealed class ClientGate(
     public void Pause(in PeerStatus status)
     {
         _holdUntil = context.Now + HoldMilliseconds;
+        _pausedAt = context.Now;
         Hold();
         if (status.IsSuspendedForDisk)
             DisconnectAll("the disk is nearly full, and other members can serve them");
@@ -131,18 +133,22 @@ internal sealed class ClientGate(
     }
 
     /// <summary>
-    /// Disconnects clients if this member cannot serve them until a hanging fsync ends: it needs its disk to join a leader, and to empty a
+    /// Disconnects clients if this member has waited too long for its disk to serve them: it needs its disk to join a leader, and to empty a
     /// full backlog. Their sessions would expire meanwhile. Local sessions stay, because no other member could resume them.
     /// </summary>
     public void DisconnectIfBlockedByDisk()
     {
         bool wasBlocked = _isBlockedByDisk;
-        _isBlockedByDisk = context.Ensemble.SlowDisk.IsHanging && (!serving.IsServing || context.Ensemble.IsDiskBacklogFull);
+        ZabPeer peer = context.Ensemble;
+        bool waitsForHangingFsync = peer.SlowDisk.IsHanging && (!serving.IsServing || peer.IsDiskBacklogFull);
+        bool isLateToRejoin = !serving.IsServing && context.Now - _pausedAt >= peer.SlowDisk.HangLimit;
+        bool rejoinsOnSlowDisk = isLateToRejoin && peer.SlowDisk.IsSlow && !peer.Log.IsDiskIdle;
+        _isBlockedByDisk = waitsForHangingFsync || rejoinsOnSlowDisk;
         if (wasBlocked || !_isBlockedByDisk)
             return;
 
         if (connections.CloseAll(static link => NeedsLeader(link) && link.Session is not { IsLocal: true }, CloseReason.SlowDisk))
-            context.TraceService("disconnected clients: this member cannot serve them until a hanging fsync ends");
+            context.TraceService("disconnected clients: this member cannot serve them until its disk responds");
     }
 
     /// <summary>Ends read-only mode, and restarts its timer if the member is in an election and not suspended for a full disk.</summary>

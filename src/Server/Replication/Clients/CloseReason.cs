@@ -53,6 +53,6 @@ internal enum CloseReason
     /// <summary>The watches of a reconnecting client exceed a limit. The client tries another server.</summary>
     WatchesRejected,
 
-    /// <summary>This member cannot serve until a hanging fsync ends. The client tries another server.</summary>
+    /// <summary>This member cannot serve until its slow or hanging disk responds. The client tries another server.</summary>
     SlowDisk,
 }
