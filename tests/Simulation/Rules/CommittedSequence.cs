@@ -18,6 +18,9 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
 {
     private readonly List<CommittedEntry> _entries = [];
 
+    // The last proposal of a leader with a diverged tree. A later leader can commit it after that tree is gone.
+    private Zxid _lastDivergedProposal;
+
     public IReadOnlyList<CommittedEntry> Entries => _entries;
 
     public Zxid Last => _entries.Count > 0 ? _entries[^1].Zxid : Zxid.Zero;
@@ -27,6 +30,8 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
     {
         Zxid last = server.Replica!.LastProcessed;
         ServerRecord record = server.Record;
+        if (server is { IsLeading: true, Condition.HasDiverged: true })
+            _lastDivergedProposal = server.Shadow.Last;
         if (record.Applied < 0)
             BeginsToServe(server);
         if (record.Applied < _entries.Count && (record.Applied == 0 || _entries[record.Applied - 1].Zxid < last)
@@ -125,7 +130,7 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
         Transaction transaction = TransactionCodec.Read(bytes);
 
         // The digest is unknown if any tree has diverged, because a leader with such a tree logs wrong digests.
-        bool isDigestKnown = !Array.Exists(cluster.Servers, static other => other.Condition.HasDiverged);
+        bool isDigestKnown = entry.Zxid > _lastDivergedProposal && !Array.Exists(cluster.Servers, static other => other.Condition.HasDiverged);
         _entries.Add(new CommittedEntry(entry.Zxid, entry.Hash, isDigestKnown ? transaction.Digest : null));
         cluster.Commits++;
         cluster.Rules.Recovery.Committed(entry.Zxid);
