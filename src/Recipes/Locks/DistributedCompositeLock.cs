@@ -55,7 +55,7 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
             {
                 foreach (HoldRequest request in _requests)
                 {
-                    if (await request.RunAsync(acquisition, limit, position: null, hasQueued, cancellationToken) is not { } hold)
+                    if (await request.RunGatedAsync(acquisition, limit, position: null, hasQueued, cancellationToken) is not { } hold)
                         return null;
                     holds.Add(PathOf(request), hold);
                     hasQueued = true;

@@ -127,7 +127,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             _path,
             timeout,
             (limit, token) => timeout == TimeSpan.Zero
-                ? GatherAsync(acquisition, count, limit, position: null, token)
+                ? TryOnceAsync(acquisition, count, limit, token)
                 : WaitAsync(acquisition, count, limit, position, token),
             cancellationToken));
     }
@@ -144,7 +144,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
 
             // The timeout has elapsed, but try once without the entry lock, because its holder may have crashed while leases are free.
             if (entryLock is null)
-                return await GatherAsync(acquisition, count, limit, position: null, cancellationToken);
+                return await TryOnceAsync(acquisition, count, limit, cancellationToken);
 
             // Stop waiting for leases if the entry lock is lost, because two callers that each hold some leases could deadlock.
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, entryLock.HandleLostToken);
@@ -209,6 +209,11 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
                 _ = granted.CancelAsync();
         }
     }
+
+    private Task<Hold[]?> TryOnceAsync(Acquisition acquisition, int count, WaitLimit limit, CancellationToken cancellationToken) =>
+        AttemptGate.RunAsync(
+            _context.Client, _leases.Queue, count, limit,
+            () => GatherAsync(acquisition, count, limit, position: null, cancellationToken), cancellationToken);
 
     /// <summary>Acquires the leases one at a time. If it cannot acquire all of them, it releases those that it has.</summary>
     private async Task<Hold[]?> GatherAsync(

@@ -20,6 +20,8 @@ internal sealed class ClientState
 
     public Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission> LeaseAdmissions { get; } = [];
 
+    public Dictionary<AttemptGate.Key, AttemptGate> AttemptGates { get; } = [];
+
     public ConcurrentDictionary<ZnodePath, object> KeptPaths { get; } = new();
 
     public ConcurrentDictionary<Task, ZnodePath> PendingRemovals { get; } = new();

@@ -35,8 +35,17 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             Queue.Path,
             timeout,
             OutageTimeout,
-            (limit, token) => RunAsync(acquisition, limit, position, hasQueued: false, token),
+            (limit, token) => RunGatedAsync(acquisition, limit, position, hasQueued: false, token),
             cancellationToken));
+    }
+
+    /// <summary>Runs the attempt, through the client's <see cref="AttemptGate"/> if it can no longer wait.</summary>
+    public Task<Hold?> RunGatedAsync(
+        Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
+    {
+        return limit.HasElapsed ? AttemptGate.RunAsync(context.Client, Queue, 1, limit, AttemptAsync, cancellationToken) : AttemptAsync();
+
+        Task<Hold?> AttemptAsync() => RunAsync(acquisition, limit, position, hasQueued, cancellationToken);
     }
 
     /// <summary>Runs the attempt as one step of a larger acquisition.</summary>
@@ -58,7 +67,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             QueueArrival arrival;
             try
             {
-                arrival = await EnterAsync(acquisition, cancellationToken);
+                arrival = await EnterAsync(acquisition, limit, cancellationToken);
                 failures = 0;
                 hasQueued = acquisition.HasEntered = true;
                 Entered?.Invoke();
@@ -113,13 +122,13 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    private Task<QueueArrival> EnterAsync(Acquisition acquisition, CancellationToken cancellationToken)
+    private Task<QueueArrival> EnterAsync(Acquisition acquisition, WaitLimit limit, CancellationToken cancellationToken)
     {
         return acquisition.HasEntered
             ? CreateAsync()
             : ClientState.Of(context.Client).EntryWindow.RunAsync(context, Queue.Path, CreateAsync, cancellationToken);
 
-        Task<QueueArrival> CreateAsync() => Queue.EnterAsync(identity.Data(acquisition.Activity), cancellationToken);
+        Task<QueueArrival> CreateAsync() => Queue.EnterAsync(identity.Data(acquisition.Activity), limit, cancellationToken);
     }
 
     private async Task ConfirmAsync(ISessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)

@@ -16,6 +16,9 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>The longest timer interval. Timers accept at most 49 days, so a longer timeout is measured in several steps.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromDays(30);
 
+    /// <summary>The most that <see cref="LocalQueue.GrantsOvertime"/> adds to a timeout. It never adds more than half.</summary>
+    private static readonly TimeSpan Overtime = TimeSpan.FromMilliseconds(250);
+
     private static readonly WaitLimit Unlimited = new();
 
     private readonly Lock _gate = new();
@@ -28,6 +31,7 @@ internal sealed class WaitLimit : IDisposable
     private readonly ITimer? _timer;
     private Exception? _lastFailure;
     private string? _starvation;
+    private volatile LocalWaiter? _waiter;
     private bool _isDisposed;
 
     private WaitLimit()
@@ -51,6 +55,9 @@ internal sealed class WaitLimit : IDisposable
     public bool HasElapsed => _elapsed is { IsCancellationRequested: true };
 
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
+
+    /// <summary>Whether many of the client's callers wait in the queue that this caller joined last.</summary>
+    public bool IsInCrowd => _waiter is { Queue.IsCrowded: true };
 
     // Fall back to the default, because a mocked client returns zero.
     private TimeSpan ClientTimeout =>
@@ -105,6 +112,13 @@ internal sealed class WaitLimit : IDisposable
             };
             throw new ConnectionUnavailableException($"Cannot determine the state of {path} {cause}", path, own._lastFailure);
         }
+    }
+
+    /// <summary>Names the caller's entry in a <see cref="LocalQueue"/>, which is asked for overtime when the timeout elapses.</summary>
+    public void QueuedAs(LocalWaiter? waiter)
+    {
+        if (_timer is not null && waiter is not null)
+            _waiter = waiter;
     }
 
     /// <summary>Waits for another client, at most until the timeout elapses.</summary>
@@ -190,6 +204,13 @@ internal sealed class WaitLimit : IDisposable
             if (elapsed < _timeout)
             {
                 Arm(_timeout - elapsed);
+                return;
+            }
+
+            TimeSpan overtime = (_timeout < 2 * Overtime ? _timeout / 2 : Overtime) - (elapsed - _timeout);
+            if (_waiter is { } waiter && waiter.Queue.GrantsOvertime(waiter, canStay: overtime > TimeSpan.Zero))
+            {
+                Arm(overtime);
                 return;
             }
 

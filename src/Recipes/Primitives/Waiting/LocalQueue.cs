@@ -8,11 +8,19 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
 {
+    // A rush is a queue that callers keep joining although this many have timed out during one wait.
+    private const int RushTimeouts = 16;
+    private const int OvertimeWaiters = 5;
+
     private readonly Lock _gate = new();
     private readonly LinkedList<LocalWaiter> _waiters = new();
     private SharedListing? _listing;
     private TaskCompletionSource? _listed;
+    private Task<int?>? _check;
     private int _listings;
+    private long _timeouts;
+    private int _inOvertime;
+    private bool _isGroupFull;
     private long _clock;
     private volatile int _users;
     private volatile string? _first;
@@ -25,6 +33,28 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// The number of callers in this queue, including those still creating their znode. Set by <see cref="LocalQueues"/>.
     /// </summary>
     public int Users { get => _users; set => _users = value; }
+
+    /// <summary>The number of callers whose znode exists.</summary>
+    public int Joined
+    {
+        get
+        {
+            lock (_gate)
+                return _waiters.Count;
+        }
+    }
+
+    public LocalWaiter? Head
+    {
+        get
+        {
+            lock (_gate)
+                return _waiters.First?.Value;
+        }
+    }
+
+    /// <summary>Whether the queue is long enough for many of its waiters to time out together.</summary>
+    public bool IsCrowded => Users >= RushTimeouts;
 
     /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
     public bool IsShared => Users > 1;
@@ -45,6 +75,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
                 _waiters.AddFirst(node);
             else
                 _waiters.AddAfter(before, node);
+            node.Value.EarlierTimeouts = _timeouts;
             return ++_clock;
         }
     }
@@ -59,6 +90,8 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             {
                 next = node.Previous is null ? node.Next?.Value : null;
                 _waiters.Remove(node);
+                if (node.Value.IsInOvertime && --_inOvertime <= 1)
+                    _isGroupFull = false;
                 if (!node.Value.MayDowngrade)
                     _listing?.NeverDowngrades(node.Value.Contender!);
             }
@@ -66,6 +99,49 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
 
         owner.Exit(this);
         return next;
+    }
+
+    /// <summary>Decides whether a waiter whose timeout has elapsed stays a little longer, and otherwise records its timeout.</summary>
+    /// <remarks>
+    /// In a rush, the front of the queue consists of waiters that are timing out. Each would leave before the deletes of those ahead of it
+    /// are committed, so none would get the lock even though it is free. The first few waiters therefore outlast those deletes. They
+    /// are chosen in groups, because a handover between neighbors of one client takes only one round trip.
+    /// </remarks>
+    public bool GrantsOvertime(LocalWaiter waiter, bool canStay)
+    {
+        lock (_gate)
+        {
+            bool isRush = _waiters.Last?.Value.EarlierTimeouts - waiter.EarlierTimeouts >= RushTimeouts;
+            if (canStay && waiter.IsInOvertime)
+                return true;
+            if (canStay && isRush && !_isGroupFull && IsNearFront(waiter))
+            {
+                _isGroupFull = ++_inOvertime == OvertimeWaiters;
+                return waiter.IsInOvertime = true;
+            }
+
+            waiter.HasTimedOut = true;
+            _timeouts++;
+            return false;
+        }
+    }
+
+    /// <summary>Returns the readers' check that is in flight. If there is none, the given check takes that role.</summary>
+    /// <param name="check">Its result is the sequence number up to which it has updated the cached listing, or null if it failed.</param>
+    public Task<int?> ShareCheck(Task<int?> check)
+    {
+        lock (_gate)
+            return _check is { IsCompleted: false } ? _check : _check = check;
+    }
+
+    /// <summary>Finds the nearest blocker before a sequence number. Returns false if the cached listing is older than the waiter.</summary>
+    public bool TryFindBlocker(LocalWaiter waiter, int sequence, out string? blocker)
+    {
+        lock (_gate)
+        {
+            blocker = _listing?.NearestBefore(sequence);
+            return _listing?.Stamp > waiter.JoinedAt;
+        }
     }
 
     public Contender? PredecessorOf(LinkedListNode<LocalWaiter> node)
@@ -132,4 +208,6 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             _listed = null;
         }
     }
+
+    private bool IsNearFront(LocalWaiter waiter) => _waiters.Where(static other => !other.HasTimedOut).Take(OvertimeWaiters).Contains(waiter);
 }

@@ -1,3 +1,5 @@
+using Coordination.Client;
+
 namespace Coordination.Recipes;
 
 /// <summary>
@@ -12,6 +14,7 @@ internal sealed class LocalWaiter
 
     private readonly LinkedListNode<LocalWaiter> _node;
     private TaskCompletionSource? _signal;
+    private volatile Task<bool>? _exists;
     private bool _mayDowngrade;
     private bool _hasLeft;
 
@@ -34,6 +37,15 @@ internal sealed class LocalWaiter
     /// </summary>
     public long JoinedAt { get; private set; }
 
+    /// <summary>How many of the queue's waiters had timed out when this one joined. The queue's lock guards it.</summary>
+    public long EarlierTimeouts { get; set; }
+
+    /// <summary>Whether the waiter was allowed to stay after its timeout. The queue's lock guards it.</summary>
+    public bool IsInOvertime { get; set; }
+
+    /// <summary>Whether the waiter is about to leave because its timeout has elapsed. The queue's lock guards it.</summary>
+    public bool HasTimedOut { get; set; }
+
     /// <summary>Whether the holder has attempted a downgrade, in which case a reader's znode may have the same sequence number.</summary>
     public bool MayDowngrade => Volatile.Read(ref _mayDowngrade);
 
@@ -44,6 +56,23 @@ internal sealed class LocalWaiter
     {
         Contender = contender;
         JoinedAt = Queue.Add(_node, contender.Czxid);
+    }
+
+    /// <summary>Asks the server whether the contender's znode exists. Callers share a read that is in flight.</summary>
+    public Task<bool> ExistsAsync(ICoordinationClient client)
+    {
+        if (_exists is { IsCompleted: false } pending)
+            return pending;
+
+        Task<bool> read = _exists = ReadAsync(Contender!);
+        _ = ObserveAsync(read);
+        return read;
+
+        // The read can fail after all of its callers have stopped waiting.
+        static async Task ObserveAsync(Task task) => await task.ConfigureAwait(RetryRules.NoThrow);
+
+        async Task<bool> ReadAsync(Contender contender) =>
+            (await client.ExistsAsync(contender.Path, CancellationToken.None))?.Czxid == contender.Czxid;
     }
 
     /// <summary>Waits until no predecessor is left or a token is canceled, and never fails.</summary>

@@ -13,6 +13,9 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed class QueueObserver(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
+    /// <summary>How many contenders of this kind can be holders at once.</summary>
+    public int Capacity => kind.BlocksItself ? rules.Places : int.MaxValue;
+
     public ContenderReader NewReader() => new(context.Client, path, rules);
 
     public async Task<QueueView> ReadPositionAsync(Contender contender, ContenderReader reader, CancellationToken cancellationToken)
@@ -26,37 +29,27 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
         if (contender.Waiter is not { } waiter)
             return Read(await context.Client.GetChildrenAsync(path, cancellationToken), contender, reader);
 
-        try
-        {
-            if (kind.BlocksItself && waiter.Predecessor is { } ahead && ahead.Sequence < contender.Sequence
-                && await IsPresentAsync(ahead, cancellationToken))
-            {
-                return new(new(IsPresent: true, Ahead: 1, ahead.Path.Name), waiter.Queue.First, ChangedBy: 0, Unverified: []);
-            }
+        return await (!kind.BlocksItself && waiter.Predecessor is not null
+            ? ShareCheckAsync(contender, waiter, reader, cancellationToken)
+            : CheckAsync(contender, waiter, reader, cancellationToken));
+    }
 
-            // Many waiters can time out at once. Wait for a listing that is already in flight, so that they do not each request one.
-            while (waiter.Queue.PendingListingFor(waiter) is { IsCompleted: false } pending)
-                await pending.WaitAsync(cancellationToken);
-            if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
-                && await ProbeAsync(contender, listing, blockers, reader, cancellationToken) is { } queueView)
-            {
-                return queueView;
-            }
-        }
-        catch (AccessDeniedException)
-        {
-            // Fall back to a listing, which needs no permission on the contenders' znodes.
-        }
+    /// <summary>Counts how many new contenders would become holders. The count can be too high, but reflects every earlier release.</summary>
+    public async Task<int> CountVacanciesAsync()
+    {
+        // The transaction goes through the leader, as an attempt's create does, so that the listing after it is not stale.
+        Task barrier = context.Client.BeginTransaction().Check(path, -1).CommitAsync(CancellationToken.None).AsTask();
+        Task<IReadOnlyList<string>> names = context.Client.NamesAsync(path, CancellationToken.None).AsTask();
+        await Task.WhenAll(barrier, names);
 
-        long stamp = waiter.Queue.BeginListing();
-        try
-        {
-            return Read(await context.Client.GetChildrenAsync(path, cancellationToken), contender, reader, stamp);
-        }
-        finally
-        {
-            waiter.Queue.EndListing();
-        }
+        ContenderReader reader = NewReader();
+        string[] blockers = [.. reader.Read(await names).Entries
+            .Where(entry => kind.BlockedBy.Contains(entry.Kind.BaseName, StringComparer.Ordinal))
+            .Select(static entry => entry.Name)];
+        int taken = blockers.Count(ContenderName.IsProtected);
+        if (taken == 0 && blockers.Length > 0 && await reader.CheckAsync([blockers[0]], CancellationToken.None))
+            taken = 1;
+        return taken >= rules.Places ? 0 : Capacity - taken;
     }
 
     /// <summary>Finds a contender in a listing.</summary>
@@ -107,8 +100,81 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
         }
     }
 
-    private async Task<bool> IsPresentAsync(Contender contender, CancellationToken cancellationToken) =>
-        (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
+    /// <summary>
+    /// Finds the position of a reader that has timed out behind other readers of its client. They wait for the same writers, so one check
+    /// answers for all of them.
+    /// </summary>
+    private async Task<QueueView> ShareCheckAsync(Contender contender, LocalWaiter waiter, ContenderReader reader, CancellationToken cancellationToken)
+    {
+        LocalQueue queue = waiter.Queue;
+        var own = new TaskCompletionSource<int?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (MayBeBlocked() && queue.ShareCheck(own.Task) is var check && check != own.Task)
+        {
+            if (await check.WaitAsync(cancellationToken) is not { } upTo)
+                break;
+            if (queue.TryFindBlocker(waiter, Math.Min(upTo, contender.Sequence), out string? writer) && writer is not null)
+                return new(new(IsPresent: true, Ahead: 1, writer), queue.First, ChangedBy: 0, ContenderName.IsProtected(writer) ? [] : [writer]);
+        }
+
+        try
+        {
+            QueueView queueView = await CheckAsync(contender, waiter, reader, cancellationToken);
+            own.SetResult(contender.Sequence);
+            return queueView;
+        }
+        finally
+        {
+            own.TrySetResult(null);
+        }
+
+        bool MayBeBlocked() => !queue.TryFindBlocker(waiter, contender.Sequence, out string? blocker) || blocker is not null;
+    }
+
+    private async Task<QueueView> CheckAsync(Contender contender, LocalWaiter waiter, ContenderReader reader, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (kind.BlocksItself && await FindOwnBlockerAsync(waiter, cancellationToken) is { } ahead)
+                return new(new(IsPresent: true, Ahead: 1, ahead.Path.Name), waiter.Queue.First, ChangedBy: 0, Unverified: []);
+
+            // Many waiters can time out at once. Wait for a listing that is already in flight, so that they do not each request one.
+            while (waiter.Queue.PendingListingFor(waiter) is { IsCompleted: false } pending)
+                await pending.WaitAsync(cancellationToken);
+            if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
+                && await ProbeAsync(contender, listing, blockers, reader, cancellationToken) is { } queueView)
+            {
+                return queueView;
+            }
+        }
+        catch (AccessDeniedException)
+        {
+            // Fall back to a listing, which needs no permission on the contenders' znodes.
+        }
+
+        long stamp = waiter.Queue.BeginListing();
+        try
+        {
+            return Read(await context.Client.GetChildrenAsync(path, cancellationToken), contender, reader, stamp);
+        }
+        finally
+        {
+            waiter.Queue.EndListing();
+        }
+    }
+
+    /// <summary>Returns the client's first contender, if it is ahead of the waiter and the server confirms that it exists.</summary>
+    private async ValueTask<Contender?> FindOwnBlockerAsync(LocalWaiter waiter, CancellationToken cancellationToken)
+    {
+        LocalWaiter? gone = null;
+        while (waiter.Queue.Head is { } head && head != gone && head.Contender!.Sequence < waiter.Contender!.Sequence)
+        {
+            if (await head.ExistsAsync(context.Client).WaitAsync(cancellationToken))
+                return head.Contender;
+            gone = head;
+        }
+
+        return null;
+    }
 
     /// <summary>Reads the blockers, which are given nearest first, and then the contender's own znode, in one round trip.</summary>
     /// <returns>The position, or null if a new listing is needed to determine it.</returns>

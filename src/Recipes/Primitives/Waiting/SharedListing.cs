@@ -24,25 +24,32 @@ internal sealed class SharedListing
     /// <param name="downgradeBlocks">Whether a writer that downgrades to a reader still blocks this kind of waiter.</param>
     public static SharedListing? TryCreate(QueueSnapshot queue, ContenderKind kind, bool downgradeBlocks, long stamp)
     {
-        if (queue.Entries.Any(static entry => entry.Sequence < 0))
-            return null;
+        // A writer lists a long queue for every grant, so this sorts only numbers: the sequence number, followed by the entry's index.
+        List<long> order = new(queue.Entries.Count);
+        for (int i = 0; i < queue.Entries.Count; i++)
+        {
+            QueueEntry entry = queue.Entries[i];
+            if (entry.Sequence < 0)
+                return null;
+            if (kind.BlockedBy.AsSpan().Contains(entry.Kind.BaseName))
+                order.Add(((long)entry.Sequence << 32) + i);
+        }
 
-        Blocker[] blockers =
-        [
-            .. queue.Entries
-                .Where(entry => kind.BlockedBy.Contains(entry.Kind.BaseName, StringComparer.Ordinal))
-                .OrderBy(static entry => entry.Sequence)
-                .Select((entry, index) => new Blocker(entry.Name, entry.Sequence)
-                {
-                    Remaining = index,
-                    MayDowngrade = downgradeBlocks && entry.Kind.Mode == LockMode.Exclusive,
-                }),
-        ];
+        order.Sort();
+        var blockers = new Blocker[order.Count];
+        for (int i = 0; i < blockers.Length; i++)
+        {
+            QueueEntry entry = queue.Entries[(int)(order[i] & int.MaxValue)];
+            blockers[i] = new(entry.Name, entry.Sequence) { Remaining = i, MayDowngrade = downgradeBlocks && entry.Kind.Mode == LockMode.Exclusive };
+        }
+
         return new(blockers, queue.Entries.Count + (queue.Foreign?.Count ?? 0), stamp);
     }
 
     /// <summary>Returns the name of a blocker. Names never change, so the caller does not need to hold the queue's lock.</summary>
     public string NameAt(int index) => _blockers[index].Name;
+
+    public string? NearestBefore(int sequence) => RemainingFrom(CountBefore(sequence) - 1) is >= 0 and var index ? NameAt(index) : null;
 
     /// <summary>Returns the blockers ahead of a sequence number, nearest first, or null if a new listing is cheaper than reading them.</summary>
     public List<int>? Ahead(int sequence)
