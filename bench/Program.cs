@@ -46,6 +46,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     CatchUpCommand.Create(),
     ClientCommand.Create(),
     LocksCommand.Create(),
+    RushCommand.Create(),
     CacheCommand.Create(),
     ChangesCommand.Create(),
     DashboardCommand.Create(),

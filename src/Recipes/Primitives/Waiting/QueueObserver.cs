@@ -104,7 +104,8 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     /// Finds the position of a reader that has timed out behind other readers of its client. They wait for the same writers, so one check
     /// answers for all of them.
     /// </summary>
-    private async Task<QueueView> ShareCheckAsync(Contender contender, LocalWaiter waiter, ContenderReader reader, CancellationToken cancellationToken)
+    private async Task<QueueView> ShareCheckAsync(
+        Contender contender, LocalWaiter waiter, ContenderReader reader, CancellationToken cancellationToken)
     {
         LocalQueue queue = waiter.Queue;
         var own = new TaskCompletionSource<int?>(TaskCreationOptions.RunContinuationsAsynchronously);
