@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
@@ -10,16 +11,38 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
 {
     private readonly SeenHistory _seen = session.Seen;
 
+    // The zxid and the time of the transaction that gave the ensemble its identity.
+    private (long Zxid, long Time)? _identity;
+    private bool _isIdentityRead;
+    private bool _isIdentityDue;
+
     /// <summary>
     /// Sends the requests that detect lost or restored data, ahead of queued requests, so that even an idle client notices.
     /// </summary>
-    public void Connected(ServerConnection connection, TimeSpan now)
+    public void Connected(ServerConnection connection, bool isNewSession, TimeSpan now)
     {
         if (_seen.ToCompare != 0 || (_seen.WasRefused && _seen.Restore.NeedsResponse))
             requests.WritePing(connection, now);
         _seen.WasRefused = false;
-        if (_seen.Restore.NeedsIdentity)
-            requests.Write(connection, new IdentityRequest(identity => ReportRestore(_seen.Restore.IdentityRead(identity))), now);
+        _isIdentityRead &= !isNewSession;
+        _isIdentityDue = !_isIdentityRead;
+    }
+
+    /// <summary>
+    /// Reads the ensemble's identity once per session, ahead of queued requests. A new client first waits for a response with an epoch,
+    /// because a standalone server has no identity, and a server with enforce.auth closes a client that has not yet authenticated.
+    /// </summary>
+    public void BeforeSend(ServerConnection connection, TimeSpan now)
+    {
+        if (!_isIdentityDue)
+            return;
+
+        bool expectsIdentity = _identity is not null || _seen.Restore.NeedsIdentity || new Zxid(_seen.LastZxid).Epoch > 0;
+        if (!expectsIdentity)
+            return;
+
+        _isIdentityDue = false;
+        requests.Write(connection, new IdentityRequest(IdentityRead), now);
     }
 
     /// <summary>Checks the zxid of a response on an established connection.</summary>
@@ -35,6 +58,25 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
 
         if (_seen.Restore.NeedsResponse)
             ReportRestore(_seen.Restore.Responded(zxid));
+    }
+
+    private void IdentityRead(ZnodeStat? stat)
+    {
+        _isIdentityRead = true;
+        if (_seen.Restore.NeedsIdentity)
+            ReportRestore(_seen.Restore.IdentityRead(stat));
+
+        // A read-only server has no quorum, so its data need not be the ensemble's.
+        if (session.IsReadOnly || stat is not { Version: RestoredHistory.IdentityVersion } known)
+            return;
+
+        bool isReplaced = _identity is { } earlier && earlier != (known.Mzxid, known.Mtime);
+        _identity = (known.Mzxid, known.Mtime);
+        if (isReplaced && !publisher.Session.HistoryWasReset)
+        {
+            log.IdentityChanged();
+            publisher.HistoryWasReset();
+        }
     }
 
     private void ReportRestore(bool wasRestored)

@@ -229,6 +229,7 @@ internal sealed class SessionDriver(
 
         if (!_isClosing)
             connector.Silence.BeforeSend(connection, requests, now);
+        _history.BeforeSend(connection, now);
         requests.WriteDue(connection, now);
         if (_isClosing && !requests.HasQueued && !_isCloseSent)
         {
@@ -419,7 +420,7 @@ internal sealed class SessionDriver(
         credentials.SendAll(connection, now);
         requests.RestoreWatches(connection, now);
         publisher.Connected(session, connection);
-        _history.Connected(connection, now);
+        _history.Connected(connection, _isNewSession, now);
         if (session.IsReadOnly)
             connector.ReadWriteSearch.Start(connector.Servers, LeaveReadOnlyServer);
         requests.Watches.Reconnected();

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Reads the stat of the znode that identifies the ensemble, which <see cref="RestoreCheck"/> uses to detect that the servers' data was
-/// restored. A failed read is repeated on reconnect.
+/// Reads the stat of the znode that identifies the ensemble, which <see cref="HistoryMonitor"/> uses to detect that the servers' data was
+/// restored or replaced. A failed read is repeated on reconnect.
 /// </summary>
 /// <param name="completed">Receives the stat, or null if the server returns an error. It runs under the I/O lock.</param>
 internal sealed class IdentityRequest(Action<ZnodeStat?> completed) : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
