@@ -31,7 +31,7 @@ public sealed class CoordinationOptions
     /// Gets or sets the maximum number of times a request is sent when connections are lost before its response arrives. The range is 1 to
     /// 100, where 1 disables resending. The default is 4.
     /// </summary>
-    /// <remarks>The client resends only requests that are safe to repeat: reads, and writes with an expected version.</remarks>
+    /// <remarks>The client resends only reads, and writes with an expected version whose earlier attempt was not applied.</remarks>
     public int MaxSendAttempts { get; set; } = 4;
 
     /// <summary>

@@ -56,9 +56,10 @@ public static class ZnodeExtensions
         if (onServer.IsAtOrBelow("/zookeeper"))
             throw new ArgumentException($"{onServer} belongs to the server and cannot be deleted.", nameof(path));
 
+        long? rootCreated = null;
         for (int attempt = 1; ; attempt++)
         {
-            ZnodePath[] subtree = await ListAsync(client, path, includeEphemeral, cancellationToken);
+            ZnodePath[] subtree = await ListAsync(client, path, includeEphemeral, IsOriginalRoot, cancellationToken);
             try
             {
                 foreach (IEnumerable<ZnodePath> level in subtree.GroupBy(DepthOf).OrderByDescending(static level => level.Key))
@@ -71,15 +72,19 @@ public static class ZnodeExtensions
             }
             catch (Exception e) when (e is ZnodeNotEmptyException or OutcomeUnknownException && attempt < MaxAttempts)
             {
-                // The next attempt lists and deletes the remaining znodes.
+                // The next attempt lists and deletes the remaining znodes. It must see the deletes whose replies were lost.
+                await CatchUpAsync(client, path, cancellationToken);
             }
         }
+
+        // A root with another czxid was created after the subtree had been deleted, so it stays.
+        bool IsOriginalRoot(ZnodeStat root) => root.Czxid == (rootCreated ??= root.Czxid);
     }
 
     private static int DepthOf(ZnodePath path) => path.Value.AsSpan().Count('/');
 
     private static async Task<ZnodePath[]> ListAsync(
-        ICoordinationClient client, ZnodePath root, bool includeEphemeral, CancellationToken cancellationToken)
+        ICoordinationClient client, ZnodePath root, bool includeEphemeral, Func<ZnodeStat, bool> isOriginalRoot, CancellationToken cancellationToken)
     {
         ConcurrentQueue<ZnodePath> found = new();
         await TreeReader.WalkAsync(root, VisitAsync, skips: static _ => false);
@@ -90,6 +95,8 @@ public static class ZnodeExtensions
             try
             {
                 ZnodeChildren children = await client.GetChildrenAsync(path, cancellationToken);
+                if (path == root && !isOriginalRoot(children.Stat))
+                    return;
                 if (children.Stat.EphemeralOwner != 0 && !includeEphemeral)
                 {
                     throw new InvalidOperationException(

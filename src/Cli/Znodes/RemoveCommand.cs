@@ -107,6 +107,7 @@ internal sealed class RemoveCommand : CliCommand
         Invocation call, CoordinationClient client, ZnodePath[] roots, List<WalkedZnode> left, CancellationToken cancellationToken)
     {
         int deleted = 0;
+        WalkedZnode[] originals = [.. left.IntersectBy(roots, static znode => znode.Path)];
         for (int round = 1; left.Count > 0; round++)
         {
             if (round > MaxRounds)
@@ -141,9 +142,24 @@ internal sealed class RemoveCommand : CliCommand
 
             deleted += writer.Applied;
             progress.Dispose();
-            left = isComplete ? [] : await ListAsync(call, client, roots, mayBeMissing: true, cancellationToken);
+            left = isComplete ? [] : await ListAgainAsync(call, client, originals, cancellationToken);
         }
 
         return deleted;
+    }
+
+    /// <summary>Lists what remains under the roots. A root with another czxid was created after its subtree had been deleted, so it stays.</summary>
+    private static async Task<List<WalkedZnode>> ListAgainAsync(
+        Invocation call, CoordinationClient client, WalkedZnode[] originals, CancellationToken cancellationToken)
+    {
+        await client.SyncAsync(ZnodePath.Root, cancellationToken);
+        List<ZnodePath> remaining = [];
+        foreach (WalkedZnode root in originals)
+        {
+            if ((await client.ExistsAsync(root.Path, cancellationToken))?.Czxid == root.Stat.Czxid)
+                remaining.Add(root.Path);
+        }
+
+        return await ListAsync(call, client, [.. remaining], mayBeMissing: true, cancellationToken);
     }
 }

@@ -31,16 +31,16 @@ internal static class Requests
     };
 
     /// <summary>
-    /// Builds a delete. It is resent after a lost connection only if it has a version and <paramref name="once"/> is false.
+    /// Builds a delete. It can be resent after a lost connection only if it has a version and <paramref name="once"/> is false.
     /// </summary>
-    public static Call<DeleteRequest, EmptyRecord> Delete(string serverPath, int? version, ZnodePath path, bool once = false) =>
-        new(OpCode.Delete, version is null || once ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, version ?? -1), path);
+    public static VersionedWrite<DeleteRequest, EmptyRecord> Delete(string serverPath, int? version, ZnodePath path, bool once = false) =>
+        new(OpCode.Delete, new(serverPath, version ?? -1), path, serverPath, once ? -1 : version ?? -1);
 
-    public static Call<SetDataRequest, SetDataResponse> Set(string serverPath, byte[] data, int? version, ZnodePath path) =>
-        new(OpCode.SetData, version is null ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, data, version ?? -1), path);
+    public static VersionedWrite<SetDataRequest, SetDataResponse> Set(string serverPath, byte[] data, int? version, ZnodePath path) =>
+        new(OpCode.SetData, new(serverPath, data, version ?? -1), path, serverPath, version ?? -1);
 
-    public static Call<SetAclRequest, SetAclResponse> SetAcl(string serverPath, IReadOnlyList<Acl> acl, int? version, ZnodePath path) =>
-        new(OpCode.SetAcl, version is null ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, acl, version ?? -1), path);
+    public static VersionedWrite<SetAclRequest, SetAclResponse> SetAcl(string serverPath, IReadOnlyList<Acl> acl, int? version, ZnodePath path) =>
+        new(OpCode.SetAcl, new(serverPath, acl, version ?? -1), path, serverPath, version ?? -1);
 
     public static Call<ExistsRequest, ExistsResponse> Exists(string serverPath, ZnodePath path) =>
         new(OpCode.Exists, DisconnectRule.Resend, new(serverPath, Watch: false), path);
@@ -68,6 +68,7 @@ internal static class Requests
     public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
         new(OpCode.Sync, DisconnectRule.Resend, new(serverPath), path);
 
+    // A configuration's version is a zxid and never repeats, so a resend needs no check.
     public static Call<ReconfigRequest, GetDataResponse> Reconfigure(ReconfigRequest request, ZnodePath path) =>
         new(OpCode.Reconfig, request.ExpectedConfigId == -1 ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, request, path);
 }

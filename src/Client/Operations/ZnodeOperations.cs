@@ -136,7 +136,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
     public ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken) =>
         DeleteAsync(path, expectedVersion, once: false, cancellationToken);
 
-    /// <summary>Deletes a znode. <paramref name="once"/> prevents a resend, which could delete a new znode with the same version.</summary>
+    /// <summary>Deletes a znode. <paramref name="once"/> prevents a resend, for a caller that retries by its own rules.</summary>
     public async ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, bool once, CancellationToken cancellationToken)
     {
         Reply<EmptyRecord> reply =
@@ -262,8 +262,8 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         }
     }
 
-    // If a versioned write was resent, an error does not prove that the write failed. The first attempt may have succeeded, and the second
-    // may then have hit the new version, the reconfiguration in progress, throttling or a full disk.
+    // A resent reconfiguration may be rejected although its first attempt succeeded. Other writes are checked before they are resent,
+    // but follow the same rule, so that a rejection after a lost connection always tells the caller to read the current state.
     private void ThrowIfAmbiguous<T>(in Reply<T> reply, string operation, ZnodePath path)
     {
         if (reply.TimesSent > 1 && (reply.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.ThrottledOp or ErrorCode.NotReadOnly

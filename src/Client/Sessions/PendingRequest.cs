@@ -5,7 +5,7 @@ namespace Coordination.Client;
 /// <summary>How to handle a request if the connection is lost before its response arrives.</summary>
 internal enum DisconnectRule
 {
-    /// <summary>Resend the request. This is safe for a read, or for a write with an expected version.</summary>
+    /// <summary>Resend the request. An <see cref="IVersionedWrite"/> must pass a check first.</summary>
     Resend,
 
     /// <summary>Fail the request immediately, because the client cannot know whether it was applied.</summary>

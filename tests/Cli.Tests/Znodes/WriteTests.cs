@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Znodes;
 
@@ -67,6 +68,38 @@ public sealed class WriteTests
             (await tool.RunAsync("rm", "-ry", path)).Expect(ExitCodes.Usage);
 
         Assert.Equal("1", (await tool.SucceedAsync("get", "/a/b")).Output);
+    }
+
+    [Theory]
+    [InlineData(FrameDirection.ToServer)]
+    [InlineData(FrameDirection.ToClient)]
+    public async Task A_recursive_delete_repeats_a_lost_request_but_spares_a_subtree_recreated_after_a_lost_reply(FrameDirection lost)
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await tool.SucceedAsync("create", "-p", "/a/old");
+        await using var proxy = FaultProxy.Start(tool.Server.ConnectionString);
+        var cut = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool isSent = false;
+        proxy.Filter = frame =>
+        {
+            var reader = new JuteReader(frame.Body.Span);
+            if (frame.Direction == FrameDirection.ToServer && RequestHeader.Read(ref reader).Type == OpCode.Multi)
+                isSent = true;
+            if (!isSent || frame.Direction != lost || cut.Task.IsCompleted)
+                return FrameVerdict.Forward;
+
+            proxy.RefusesConnections = true;
+            cut.SetResult();
+            return FrameVerdict.Cut;
+        };
+
+        RunningCommand removing = tool.Start("rm", "-ry", "/a", "--server", proxy.ConnectionString);
+        await cut.Task.WaitAsync(Hang.Limit);
+        await tool.SucceedAsync("create", "-p", "/a/new");
+        proxy.RefusesConnections = false;
+
+        (await removing.WaitAsync()).Expect(ExitCodes.Success);
+        Assert.Equal(lost == FrameDirection.ToClient, await tool.Client.ExistsAsync("/a/new") is not null);
     }
 
     [Fact]

@@ -87,6 +87,71 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         Assert.Equal(1, (await _client.ExistsAsync(path, Cancellation))!.Value.Version);
     }
 
+    [Theory]
+    [InlineData(OpCode.Delete)]
+    [InlineData(OpCode.SetData)]
+    [InlineData(OpCode.SetAcl)]
+    public async Task A_version_checked_write_whose_response_is_lost_spares_a_recreated_znode(OpCode type)
+    {
+        ZnodePath path = NewPath();
+        await _client.CreateAsync(path, cancellationToken: Cancellation);
+        Task cut = CutAtReplyTo(type);
+        _proxy.RefusesConnections = true;
+        Task writing = type switch
+        {
+            OpCode.Delete => _client.DeleteAsync(path, 0, cancellationToken: Cancellation).AsTask(),
+            OpCode.SetData => _client.SetAsync(path, "x"u8.ToArray(), 0, Cancellation).AsTask(),
+            _ => _client.SetAclAsync(path, Acl.Open, 0, Cancellation).AsTask(),
+        };
+
+        await cut.WaitAsync(Hang.Limit, Cancellation);
+        await _other.DeleteAsync(path, cancellationToken: Cancellation);
+        Znode recreated = await _other.CreateAsync(path, cancellationToken: Cancellation);
+        _proxy.RefusesConnections = false;
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing);
+        Assert.Equal(recreated.Stat, await _client.ExistsAsync(path, Cancellation));
+    }
+
+    [Fact]
+    public async Task A_recursive_delete_whose_response_is_lost_spares_a_recreated_subtree()
+    {
+        ZnodePath path = NewPath();
+        await _client.CreateAsync(path, cancellationToken: Cancellation);
+        Task cut = CutAtReplyTo(OpCode.Delete);
+        _proxy.RefusesConnections = true;
+        Task<bool> deleting = _client.DeleteRecursiveAsync(path, Cancellation).AsTask();
+
+        await cut.WaitAsync(Hang.Limit, Cancellation);
+        await _other.CreateAsync(path / "new", default, new() { CreateParents = true }, Cancellation);
+        _proxy.RefusesConnections = false;
+
+        Assert.True(await deleting);
+        Assert.NotNull(await _client.ExistsAsync(path / "new", Cancellation));
+    }
+
+    [Fact]
+    public async Task Dependent_writes_that_never_arrived_are_all_resent_in_order_and_before_later_calls()
+    {
+        const int Writes = 200;
+        ZnodePath path = NewPath();
+        await _client.CreateAsync(path, cancellationToken: Cancellation);
+        var cut = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _proxy.Filter = frame => frame.Direction == FrameDirection.ToClient || cut.Task.IsCompleted ? FrameVerdict.Forward
+            : OpCodeOf(frame) == OpCode.Delete && cut.TrySetResult() ? FrameVerdict.Cut : FrameVerdict.Drop;
+
+        Task[] setting = [.. Enumerable.Range(0, Writes).Select(version => _client.SetAsync(path, default, version, Cancellation).AsTask())];
+        Task securing = _client.SetAclAsync(path, Acl.Open, 0, Cancellation).AsTask();
+        Task<ZnodeStat?> between = _client.ExistsAsync(path, Cancellation).AsTask();
+        Task<bool> deleting = _client.DeleteAsync(path, Writes, cancellationToken: Cancellation).AsTask();
+        await cut.Task.WaitAsync(Hang.Limit, Cancellation);
+
+        Assert.Null(await _client.ExistsAsync(path, Cancellation));
+        await Task.WhenAll([.. setting, securing]);
+        Assert.True(await between is { Version: Writes, Aversion: 1 });
+        Assert.True(await deleting);
+    }
+
     [Fact]
     public async Task A_create_with_SurviveLostReply_finds_its_znode_after_a_lost_response()
     {

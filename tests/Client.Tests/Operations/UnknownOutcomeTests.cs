@@ -59,23 +59,6 @@ public sealed class UnknownOutcomeTests
         Assert.Equal(0, client.PendingGuaranteedDeletes);
     }
 
-    [Theory]
-    [InlineData(ErrorCode.ThrottledOp)]
-    [InlineData(ErrorCode.NotReadOnly)]
-    public async Task A_version_checked_write_whose_retry_is_rejected_has_an_unknown_outcome(ErrorCode rejection)
-    {
-        await using var server = new ScriptedServer();
-        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
-        Task<ZnodeStat> writing = client.SetAsync("/y", default, 3, Cancellation).AsTask();
-
-        using (ScriptedServer.Peer first = await server.AcceptSessionAsync())
-            await first.ReadRequestAsync();
-        using ScriptedServer.Peer second = await server.AcceptSessionAsync();
-        await second.ReplyAsync((await second.ReadRequestAsync()).Header.Xid, rejection);
-
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
-    }
-
     /// <summary>The reconfiguration that is already in progress may be this call's own first attempt.</summary>
     [Fact]
     public async Task A_reconfig_has_an_unknown_outcome_if_its_retry_is_rejected_because_a_reconfig_is_in_progress()

@@ -51,12 +51,23 @@ internal sealed class RequestPipeline(
     /// <summary>Writes queued requests until the connection's output buffer is full, and a heartbeat if one is due.</summary>
     public void WriteDue(ServerConnection connection, TimeSpan now)
     {
-        while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryDequeue(out PendingRequest? request))
+        while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryPeek(out PendingRequest? request))
         {
+            // Later calls wait for the verdict too, so that they keep their order.
+            ResendVerdict verdict = VerdictOn(request, connection, now);
+            if (verdict == ResendVerdict.Checking)
+                break;
+
+            _queued.Dequeue();
+            if (request.IsAbandoned)
+                continue;
+
             try
             {
-                if (!request.IsAbandoned)
+                if (verdict == ResendVerdict.NotApplied)
                     Write(connection, request, now);
+                else
+                    FailUnsent(request, "It was not resent, because it could have taken effect twice.");
             }
             catch (Exception e)
             {
@@ -124,6 +135,8 @@ internal sealed class RequestPipeline(
 
         connection.Output.EndFrame(mark);
         request.SessionId = session.Id;
+        if (request.NeedsQuorum && request is IVersionedWrite write)
+            (write.SeenAtSend, write.Verdict) = ((publisher.HistoryResets, session.Seen.LastZxid), ResendVerdict.Unchecked);
         _pending.Add(request, now);
         session.Sent(request.NeedsQuorum, now);
     }
@@ -169,7 +182,7 @@ internal sealed class RequestPipeline(
         return $"{connection.Failure.TrimEnd('.')} (the server may not support {suspicion.Operation}, which it has never answered)";
     }
 
-    /// <summary>Handles a lost connection. Requests that are safe to resend return to the front of the queue, and the others fail.</summary>
+    /// <summary>Handles a lost connection. Requests that may be resent return to the front of the queue, and the others fail.</summary>
     public void Suspend(string reason)
     {
         var kept = new Queue<PendingRequest>();
@@ -218,6 +231,35 @@ internal sealed class RequestPipeline(
         foreach (PendingRequest request in _pending.Break().Concat(_queued))
             completions.Fail(request, failure, authenticationFailure ?? "");
         _queued.Clear();
+    }
+
+    /// <summary>Returns whether an earlier attempt of the request may have had an effect, and starts to find out if necessary.</summary>
+    private ResendVerdict VerdictOn(PendingRequest request, ServerConnection connection, TimeSpan now)
+    {
+        if (request.TimesSent == 0 || request is not IVersionedWrite write)
+            return ResendVerdict.NotApplied;
+
+        // Servers order only the requests of one session, so a barrier in a new session says nothing about the old one's.
+        if (request.SessionId != session.Id)
+            return ResendVerdict.MayBeApplied;
+        if (write.Verdict == ResendVerdict.Unchecked)
+            CheckInterruptedWrites(connection, now);
+        return write.Verdict;
+    }
+
+    /// <summary>Checks all interrupted writes in one round trip, before any of them is resent and changes a version.</summary>
+    private void CheckInterruptedWrites(ServerConnection connection, TimeSpan now)
+    {
+        QuorumCheckRequest barrier = new();
+        Write(connection, barrier, now);
+        foreach (PendingRequest request in _queued)
+        {
+            if (request.TimesSent > 0 && request is IVersionedWrite { Verdict: ResendVerdict.Unchecked } write)
+            {
+                Write(connection, new ResendCheck(write, request.Type, barrier, publisher), now);
+                write.Verdict = ResendVerdict.Checking;
+            }
+        }
     }
 
     private void HandleEvent(long zxid, ref JuteReader reader)
