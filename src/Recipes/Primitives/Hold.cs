@@ -179,7 +179,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         finally
         {
             // Cancel the watch only after the delete. The delete event normally ends the watch first, saving a request and an exception.
-            if (Volatile.Read(ref _isWatching))
+            if (!held || Volatile.Read(ref _isWatching))
                 _ = _watch.CancelAsync();
             _sessionHold.Dispose();
         }
@@ -265,7 +265,21 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         _context.Logger.HoldLost(Contender.Path, cause);
 
         // After a suspended connection or a presumed session loss, the znode may still exist. Delete it to free the lock.
-        ThreadPool.UnsafeQueueUserWorkItem(static hold => _ = hold.ReleaseAsync(), this, preferLocal: false);
+        if (cause == HoldLoss.Suspended)
+            _ = ReleaseIfForgottenAsync();
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(static hold => _ = hold.ReleaseAsync(), this, preferLocal: false);
+    }
+
+    /// <summary>
+    /// Gives the holder one session timeout to stop its work and release. A reconnect can take only milliseconds, so an immediate delete
+    /// would let the next holder start while that work still runs.
+    /// </summary>
+    private async Task ReleaseIfForgottenAsync()
+    {
+        await Task.Delay(_session.Timeout, _context.Time, _watch.Token).WaitAsync(_session.Lost)
+            .ConfigureAwait(RetryRules.NoThrow | ConfigureAwaitOptions.ForceYielding);
+        await ReleaseAsync();
     }
 
     private void StopWatching()

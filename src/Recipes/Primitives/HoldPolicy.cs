@@ -10,6 +10,10 @@ public enum HoldPolicy
     Deadline,
 
     /// <summary>Ownership is lost as soon as the connection is suspended. This matches Curator's standard error policy.</summary>
+    /// <remarks>
+    /// The next holder waits until you dispose the handle, so that your work can stop first. If you do not dispose it, the client releases
+    /// it after one session timeout.
+    /// </remarks>
     Standard,
 }
 

@@ -291,7 +291,34 @@ public sealed class LockFaultTests : IAsyncDisposable
         await RecipeFixture.UntilCancelledAsync(strict.HandleLostToken);
         Assert.False(patient.HandleLostToken.IsCancellationRequested);
         Assert.True(await patient.ConfirmAsync());
-        await RecipeFixture.UntilChildrenAsync(client, "/locks/strict", 0);
+        Assert.False(await strict.ConfirmAsync());
+    }
+
+    [Theory]
+    [InlineData("disposal")]
+    [InlineData("session timeout")]
+    [InlineData("session loss")]
+    public async Task After_a_disconnect_a_Standard_holder_blocks_others_until(string end)
+    {
+        FakeClient client = _fixture.NewClient();
+        ObservedTimeProvider time = new();
+        DistributedLock mutex = new(RecipeContext.Of(client) with { Time = time }, Path, Path, new() { Policy = HoldPolicy.Standard });
+        await using IDistributedLockHandle handle = await mutex.AcquireAsync();
+
+        client.Flap();
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
+        time.Advance(client.Session.Timeout - TimeSpan.FromMilliseconds(1));
+        await using IDistributedLockHandle? early = await _fixture.NewClient().CreateLock(Path).TryAcquireAsync(TimeSpan.FromMilliseconds(50));
+        Assert.Null(early);
+
+        if (end == "disposal")
+            await handle.DisposeAsync();
+        else if (end == "session timeout")
+            time.Advance(TimeSpan.FromMilliseconds(1));
+        else
+            client.NoticeLoss();
+        await RecipeFixture.UntilChildrenAsync(client, Path, 0);
+        await RecipeFixture.UntilAsync(() => client.Holds == 0, "the session is no longer held");
     }
 
     [Fact]
