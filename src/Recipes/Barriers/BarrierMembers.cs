@@ -15,6 +15,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
     private long? _joinedBy;
+    private Task? _withdrawal;
 
     public ZnodePath Own { get; private set; } = path / NewName();
 
@@ -170,7 +171,25 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>
     /// Leaves without waiting for the others. Never throws: the client retries an unconfirmed deletion in the background.
     /// </summary>
-    public async Task WithdrawAsync()
+    public Task WithdrawAsync() => _withdrawal ??= WithdrawOnceAsync();
+
+    /// <summary>
+    /// Withdraws after a timeout, so that no later participant counts this one. It stops waiting when the connection is lost or the
+    /// operation timeout elapses.
+    /// </summary>
+    public async Task WithdrawWhileConnectedAsync(CancellationToken cancellationToken)
+    {
+        var disconnected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using IDisposable changes = context.Client.SessionChanges.Subscribe(change =>
+        {
+            if (change.State != SessionState.Connected)
+                disconnected.TrySetResult();
+        });
+        Task ended = Task.WhenAny(WithdrawAsync(), disconnected.Task);
+        await ended.WaitAsync(context.Client.OperationTimeout, context.Time, cancellationToken).ConfigureAwait(RetryRules.NoThrow);
+    }
+
+    private async Task WithdrawOnceAsync()
     {
         try
         {

@@ -17,9 +17,11 @@ internal sealed class BarrierStay(RecipeContext context, BarrierMembers members)
         {
             ZnodePath path = members.Own.Parent;
             together = await WaitLimit.RunAsync(context, path, wait, members.LeaveAsync, cancellationToken);
-            if (!together)
-                throw new TimeoutException(
-                    $"{TimeoutText.After(wait)} waiting for the other participants to leave the double barrier {path}.");
+            if (together)
+                return;
+
+            await members.WithdrawWhileConnectedAsync(cancellationToken);
+            throw new TimeoutException($"{TimeoutText.After(wait)} waiting for the other participants to leave the double barrier {path}.");
         }
         finally
         {

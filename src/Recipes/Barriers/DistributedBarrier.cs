@@ -13,6 +13,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
     {
         await LeaveContext.Now();
         byte[] data = Encoding.UTF8.GetBytes(RecipeContext.DefaultIdentity);
+        long? before = await LastSiblingChangeAsync(cancellationToken);
         while (true)
         {
             try
@@ -26,7 +27,13 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
             catch (OutcomeUnknownException)
             {
-                // Retry the create. If the lost attempt succeeded, the retry finds the barrier closed, which is all that matters.
+                await context.Client.SyncAsync(path, cancellationToken);
+                if (await context.Client.ExistsAsync(path, cancellationToken) is not null)
+                    return false;
+
+                // The create may have succeeded, and another client may have opened the barrier since. A retry would close it twice.
+                if (before is null || before != await LastSiblingChangeAsync(cancellationToken))
+                    throw;
             }
         }
     }
@@ -49,7 +56,8 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
             catch (OutcomeUnknownException)
             {
-                // The next iteration checks whether the znode was deleted.
+                // The next iteration checks whether the znode was deleted. A lagging server could still show it.
+                await context.Client.SyncAsync(path, cancellationToken);
             }
         }
     }
@@ -60,6 +68,19 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
         await LeaveContext.Now();
         if (!await WaitLimit.RunAsync(context, path, wait, WaitUntilOpenAsync, cancellationToken))
             throw new TimeoutException($"{TimeoutText.After(wait)} waiting for the barrier {path} to open.");
+    }
+
+    /// <summary>Returns the zxid at which the parent last gained or lost a child: 0 if it never has, or null if the ACL hides it.</summary>
+    private async Task<long?> LastSiblingChangeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return !path.IsRoot && await context.Client.ExistsAsync(path.Parent, cancellationToken) is { Cversion: not 0 } parent ? parent.Pzxid : 0;
+        }
+        catch (AccessDeniedException)
+        {
+            return null;
+        }
     }
 
     private async Task<bool> WaitUntilOpenAsync(WaitLimit limit, CancellationToken cancellationToken)

@@ -25,10 +25,12 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
         try
         {
             entered = await WaitLimit.RunAsync(context, path, wait, (limit, token) => EnterAsync(members, limit, token), cancellationToken);
-            return entered
-                ? new BarrierStay(context, members)
-                : throw new TimeoutException(
-                    Invariant($"{TimeoutText.After(wait)} waiting for {participants} participants to enter the double barrier {path}."));
+            if (entered)
+                return new BarrierStay(context, members);
+
+            await members.WithdrawWhileConnectedAsync(cancellationToken);
+            throw new TimeoutException(
+                Invariant($"{TimeoutText.After(wait)} waiting for {participants} participants to enter the double barrier {path}."));
         }
         finally
         {

@@ -10,6 +10,9 @@ public interface IDistributedBarrier
     /// <param name="cancellationToken">A token to cancel the wait. The call might close the barrier anyway.</param>
     /// <returns><see langword="true"/> if this call closed the barrier; <see langword="false"/> if it was already closed.</returns>
     /// <exception cref="ConnectionUnavailableException">No server could be reached.</exception>
+    /// <exception cref="OutcomeUnknownException">
+    /// The connection was lost, and the barrier is open. This call might have closed it before another client opened it.
+    /// </exception>
     ValueTask<bool> CloseAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Opens the barrier.</summary>

@@ -40,6 +40,35 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_timeout_is_thrown_after_the_withdrawal_unless_the_connection_is_lost(bool disconnects)
+    {
+        FakeClient client = _fixture.NewClient();
+        var withdrawing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        client.BeforeGuaranteedDelete = () =>
+        {
+            withdrawing.TrySetResult();
+            return answered.Task;
+        };
+        Task entering = client.CreateDoubleBarrier(Path, 2).EnterAsync(TimeSpan.Zero).AsTask();
+        await withdrawing.Task.WaitAsync(Hang.Limit);
+        await Assert.ThrowsAsync<TimeoutException>(async () => await _fixture.NewClient().CreateDoubleBarrier(Path + "2", 2).EnterAsync(TimeSpan.Zero));
+        Assert.False(entering.IsCompleted);
+
+        if (disconnects)
+            client.Flap();
+        else
+            answered.SetResult();
+
+        await Assert.ThrowsAsync<TimeoutException>(() => entering);
+        Assert.Equal(disconnects ? 1 : 0, (await RecipeFixture.ChildrenAsync(client, Path)).Count);
+        answered.TrySetResult();
+        await RecipeFixture.UntilChildrenAsync(client, Path, 0);
+    }
+
     /// <summary>A late participant may already be waiting for the next round, so waiting for it to leave would deadlock.</summary>
     [Fact]
     public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_the_caller_entered()

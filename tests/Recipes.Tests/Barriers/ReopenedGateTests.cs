@@ -9,6 +9,38 @@ public sealed class ReopenedGateTests
     private const string Path = "/barriers/again";
 
     [Fact]
+    public async Task A_close_whose_reply_is_lost_does_not_close_a_barrier_that_was_opened_since()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        client.After = async (_, _, token) =>
+        {
+            client.After = null;
+            Assert.True(await fixture.NewClient().CreateBarrier(Path).OpenAsync(token));
+            throw new OutcomeUnknownException("The reply was lost.");
+        };
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.CreateBarrier(Path).CloseAsync());
+
+        Assert.Null(fixture.Tree.Find(Path));
+    }
+
+    [Fact]
+    public async Task A_close_that_never_arrived_is_repeated()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        int creates = 0;
+        client.Before = (step, _, _) =>
+            step == "create" && ++creates % 2 == 1 ? throw new OutcomeUnknownException("The request was lost.") : Task.CompletedTask;
+        IDistributedBarrier gate = client.CreateBarrier(Path);
+
+        Assert.True(await gate.CloseAsync());
+        Assert.True(await gate.OpenAsync());
+        Assert.True(await gate.CloseAsync());
+    }
+
+    [Fact]
     public async Task A_waiter_passes_a_barrier_that_opened_and_closed_while_the_waiter_was_disconnected()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
