@@ -205,14 +205,17 @@ public sealed class FailoverTests : IAsyncLifetime
     [InlineData(false, null)]
     [InlineData(false, "body")]
     [InlineData(true, null)]
-    public async Task A_POST_that_an_instance_received_before_it_crashed_is_not_sent_again(bool useHandler, string? body)
+    [InlineData(false, "body", true)]
+    [InlineData(true, "body", true)]
+    [InlineData(true, null, true)]
+    public async Task A_POST_that_an_instance_received_before_it_crashed_is_not_sent_again(bool useHandler, string? body, bool expectsContinue = false)
     {
         using TcpListener crashing = new(IPAddress.Loopback, LoopbackPort.Free());
         crashing.Start();
         await RegisterAsync(await StartEchoAsync(), ((IPEndPoint)crashing.LocalEndpoint).Port);
         WebApplication caller = await StartCallerAsync(useHandler ? static s => s.AddHttpClient("").AddCoordinationServiceDiscovery() : null);
 
-        Task<string[]> calls = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => OrErrorAsync(PostAsync(caller, "http://stock/", body))));
+        Task<string[]> calls = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => OrErrorAsync(PostAsync(caller, "http://stock/", body, expectsContinue))));
         using Socket connection = await crashing.AcceptSocketAsync(Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
         Assert.NotEqual(0, await connection.ReceiveAsync(new byte[4096].AsMemory(), Cancellation));
         crashing.Stop();
@@ -225,11 +228,12 @@ public sealed class FailoverTests : IAsyncLifetime
     private static void AddGrpcClient(IServiceCollection services) =>
         services.AddGrpcClient<Names.NamesClient>(static options => options.Address = new("http://_grpc.stock")).AddServiceDiscovery();
 
-    private static async Task<string> PostAsync(WebApplication caller, string url, string? body)
+    private static async Task<string> PostAsync(WebApplication caller, string url, string? body, bool expectsContinue = false)
     {
         using StringContent? content = body is null ? null : new(body);
-        using HttpResponseMessage response = await caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient()
-            .PostAsync(new Uri(url), content, Cancellation);
+        using HttpClient http = caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient();
+        http.DefaultRequestHeaders.ExpectContinue = expectsContinue;
+        using HttpResponseMessage response = await http.PostAsync(new Uri(url), content, Cancellation);
         return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancellation);
     }
 
