@@ -197,6 +197,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
     {
         if (past.State.Tree.Find(ApplicationRegistry.RegistryPath.Value) is not null)
             call.Output.Warning(PastAccess);
+        RepeatedJobs.Warn(call, past.State.Tree);
         if (ChecksOldEnsemble)
         {
             call.Output.Note(silent.Length > 0

@@ -40,7 +40,11 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             await plan.Counters.CompareAsync(client, creates, cancellationToken);
             plan.Counters.Confirm(call, SkipsCounters);
             if (attempt == 1)
+            {
+                RepeatedJobs.Warn(call, plan.Writes.Select(static write => (write.Path, write.Data)));
                 await ConfirmReadersAsync(plan, from, into, cancellationToken);
+            }
+
             created.AddRange(creates);
             overwritten.UnionWith(plan.Overwritten);
             try
