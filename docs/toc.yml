@@ -11,6 +11,7 @@
     - href: sdk/client.md
     - href: sdk/watches.md
     - href: sdk/guarantees.md
+    - href: sdk/fenced-writes.md
     - href: sdk/changing-configuration.md
     - href: sdk/testing.md
     - href: sdk/hosting.md

@@ -22,11 +22,13 @@ public interface IFenced
 
     /// <summary>
     /// Gets the fencing token: the ID of the transaction that created the owner's znode (czxid). It is greater than the token of every
-    /// earlier owner of the same lock. Pass it to the protected resource, which must reject tokens lower than the highest it has seen.
+    /// earlier owner of the same lock. Store it in the protected resource before you read from it. The resource must then reject
+    /// lower tokens.
     /// </summary>
     long FencingToken { get; }
 
     /// <summary>Gets how much longer ownership is guaranteed to be valid, or zero if it is lost.</summary>
+    /// <remarks>A hypervisor that pauses the machine can also stop its clock. Only fencing protects a write after such a pause.</remarks>
     TimeSpan SafeFor { get; }
 
     /// <summary>Confirms with the server that ownership is still valid, in one round trip that requires a quorum.</summary>

@@ -48,7 +48,8 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// <summary>Gets how much longer the session is guaranteed to be alive, or zero if it is lost.</summary>
     /// <remarks>
     /// The deadline is the send time of the most recent request that a quorum confirmed, plus the negotiated timeout, minus the safety
-    /// margin. It is kept current only while <see cref="ICoordinationClient.HoldSession"/> is in effect.
+    /// margin. It is kept current only while <see cref="ICoordinationClient.HoldSession"/> is in effect. The value can be too high
+    /// after a hypervisor has paused the machine and its clock.
     /// </remarks>
     public TimeSpan SafeFor => Lost.IsCancellationRequested ? TimeSpan.Zero : safeFor?.Invoke() ?? TimeSpan.Zero;
 

@@ -40,6 +40,8 @@ public enum Peer
     Nginx,
 
     Zsh,
+
+    PostgreSql,
 }
 
 /// <summary>Locates the external programs. <c>eng/install-peers.sh</c> installs them all.</summary>
@@ -47,6 +49,9 @@ public static class Peers
 {
     /// <summary>If this environment variable is 1, a test that needs a missing program fails instead of being skipped.</summary>
     public const string RequiredVariable = "COORDINATION_REQUIRE_PEERS";
+
+    /// <summary>The directory with one folder for each installed version of PostgreSQL.</summary>
+    public const string PostgreSqlVersions = "/usr/lib/postgresql";
 
     /// <summary>xunit v3 skips a test that throws an exception whose message starts with this prefix.</summary>
     internal const string SkipToken = "$XunitDynamicSkip$";
@@ -142,6 +147,7 @@ public static class Peers
         Peer.Wine => Missing(Wine, WineServer),
         Peer.Kerberos => Missing(KerberosKdc, KerberosDatabaseTool, KerberosAdminTool),
         Peer.Prometheus => Missing(Prometheus, Promtool),
+        Peer.PostgreSql => Directory.Exists(PostgreSqlVersions) ? null : $"{PostgreSqlVersions} is missing",
         Peer.Zsh => Missing("/usr/bin/zsh"),
         Peer.Redis => Missing(RedisServer),
         Peer.Nginx => Missing(Nginx),

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -50,13 +51,7 @@ public static class LockRunExtensions
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return locks.RunAsync(name, timeout, WorkAsync, cancellationToken);
-
-        async Task<bool> WorkAsync(CancellationToken token)
-        {
-            await work(token);
-            return true;
-        }
+        return locks.RunAsync(name, timeout, (_, token) => work(token), cancellationToken);
     }
 
     /// <inheritdoc cref="RunAsync(IDistributedLockProvider, string, TimeSpan?, Func{CancellationToken, Task}, CancellationToken)"/>
@@ -67,6 +62,58 @@ public static class LockRunExtensions
         string name,
         TimeSpan? timeout,
         Func<CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return locks.RunAsync(name, timeout, (_, token) => work(token), cancellationToken);
+    }
+
+    /// <summary>Acquires a lock, runs work that receives the lock's handle for fencing, and releases the lock.</summary>
+    /// <inheritdoc cref="RunAsync(IDistributedLockProvider, string, Func{CancellationToken, Task}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Task RunAsync(
+        this IDistributedLockProvider locks,
+        string name,
+        Func<IFenced, CancellationToken, Task> work,
+        CancellationToken cancellationToken = default) => locks.RunAsync(name, timeout: null, work, cancellationToken);
+
+    /// <summary>Acquires a lock, runs work that receives the lock's handle for fencing, and releases the lock.</summary>
+    /// <inheritdoc cref="RunAsync{T}(IDistributedLockProvider, string, Func{CancellationToken, Task{T}}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Task<T> RunAsync<T>(
+        this IDistributedLockProvider locks,
+        string name,
+        Func<IFenced, CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default) => locks.RunAsync(name, timeout: null, work, cancellationToken);
+
+    /// <summary>Acquires a lock within a timeout, runs work that receives the lock's handle for fencing, and releases the lock.</summary>
+    /// <inheritdoc cref="RunAsync(IDistributedLockProvider, string, TimeSpan?, Func{CancellationToken, Task}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Task RunAsync(
+        this IDistributedLockProvider locks,
+        string name,
+        TimeSpan? timeout,
+        Func<IFenced, CancellationToken, Task> work,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return locks.RunAsync(name, timeout, WorkAsync, cancellationToken);
+
+        async Task<bool> WorkAsync(IFenced handle, CancellationToken token)
+        {
+            await work(handle, token);
+            return true;
+        }
+    }
+
+    /// <summary>Acquires a lock within a timeout, runs work that receives the lock's handle for fencing, and releases the lock.</summary>
+    /// <inheritdoc cref="RunAsync{T}(IDistributedLockProvider, string, TimeSpan?, Func{CancellationToken, Task{T}}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Task<T> RunAsync<T>(
+        this IDistributedLockProvider locks,
+        string name,
+        TimeSpan? timeout,
+        Func<IFenced, CancellationToken, Task<T>> work,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(locks);
@@ -86,7 +133,7 @@ public static class LockRunExtensions
         || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>));
 
     private static async Task<T> RunUnderAsync<T>(
-        IDistributedLock mutex, TimeSpan? timeout, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
+        IDistributedLock mutex, TimeSpan? timeout, Func<IFenced, CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
         IDistributedLockHandle handle = await mutex.AcquireAsync(timeout, cancellationToken);
@@ -105,7 +152,7 @@ public static class LockRunExtensions
             try
             {
                 linked.Token.ThrowIfCancellationRequested();
-                result = await work(linked.Token);
+                result = await work(handle, linked.Token);
             }
             catch (Exception e)
             {
@@ -130,8 +177,9 @@ public static class LockRunExtensions
         if (isLost || handle is HoldHandle { WasFoundDeleted: true })
         {
             throw new LockLostException(
-                $"Lost the lock{(path is { } znode ? $" {znode.Parent}" : "")} while its work was running, because the session ended or the "
-                + "lock's znode was deleted. Another holder may have run at the same time. Check what the work did before you repeat it.",
+                $"Lost the lock{(path is { } znode ? $" {znode.Parent}" : "")} while its work was running, because the session ended, the "
+                + "lock's znode was deleted, or the connection was lost under HoldPolicy.Standard. "
+                + "Another holder may have run at the same time. Check what the work did before you repeat it.",
                 path,
                 failure);
         }

@@ -29,6 +29,26 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
+    public async Task RunAsync_passes_a_handle_with_an_increasing_fencing_token()
+    {
+        List<long> tokens = [await Locks.RunAsync("job", TokenAsync), await Locks.RunAsync("job", Hang.Limit, TokenAsync)];
+        await Locks.RunAsync("job", async (handle, ct) => tokens.Add(await TokenAsync(handle, ct)));
+        await Locks.RunAsync("job", Hang.Limit, async (handle, ct) => tokens.Add(await TokenAsync(handle, ct)));
+
+        Assert.Equal(4, tokens.Distinct().Count());
+        Assert.Equal(tokens.Order(), tokens);
+
+        // An anonymous method without a parameter list fits both kinds of work, and must not be ambiguous.
+        Assert.Equal(42, await Locks.RunAsync("job", delegate { return Task.FromResult(42); }));
+
+        static async Task<long> TokenAsync(IFenced handle, CancellationToken ct)
+        {
+            Assert.True(await handle.ConfirmAsync(ct));
+            return handle.FencingToken;
+        }
+    }
+
+    [Fact]
     public async Task RunAsync_releases_the_lock_and_rethrows_if_the_callback_throws()
     {
         var failure = new InvalidOperationException();

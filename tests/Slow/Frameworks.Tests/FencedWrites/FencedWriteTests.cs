@@ -1,0 +1,146 @@
+using System.Collections.Concurrent;
+using Coordination.Client;
+using Coordination.Server;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Frameworks.Tests.FencedWrites;
+
+/// <summary>Runs the guide's code against PostgreSQL. A paused instance has a stopped clock and no traffic, so it does not notice its loss.</summary>
+public sealed class FencedWriteTests
+{
+    [Fact]
+    public async Task The_guide_shows_the_code_that_is_tested()
+    {
+        string page = await File.ReadAllTextAsync(RepositoryRoot.Combine("docs/sdk/fenced-writes.md"), Cancellation);
+        string code = await File.ReadAllTextAsync(RepositoryRoot.Combine("tests/Slow/Frameworks.Tests/FencedWrites/Guide.cs"), Cancellation);
+        string[] types = [.. page.Split("```csharp").Skip(2).Select(static block => block.Split("```")[0])];
+
+        Assert.Equal(4, types.Length);
+        Assert.All(types, block => Assert.Contains(block, code, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_paused_holder_cannot_write_between_the_read_and_the_write_of_the_next_holder()
+    {
+        await using PostgreSqlServer database = new();
+        await database.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
+        await using Instance old = new(server, database), next = new(server, database);
+        await Task.WhenAll(old.Get<BankMigrator>().MigrateAsync(Cancellation), next.Get<BankMigrator>().MigrateAsync(Cancellation));
+
+        Task late = old.Get<Deposits>().AddAsync(1, 5, Cancellation);
+        await old.Saving.ReachedAsync(late);
+        await old.LoseSessionUnnoticedAsync();
+        Task current = next.Get<Deposits>().AddAsync(1, 20, Cancellation);
+        await next.Saving.ReachedAsync(current);
+        old.Saving.Resume();
+        Exception? refusal = await Record.ExceptionAsync(() => late.WaitAsync(Hang.Limit, Cancellation));
+        next.Saving.Resume();
+        await current;
+
+        Assert.IsType<DbUpdateConcurrencyException>(refusal?.GetBaseException());
+        await old.Get<Deposits>().AddAsync(1, 5, Cancellation);
+        await using BankContext db = await next.Get<IDbContextFactory<BankContext>>().CreateDbContextAsync(Cancellation);
+        Assert.Equal(25, (await db.Accounts.SingleAsync(Cancellation)).Balance);
+        Assert.Equal(2, await db.Outbox.CountAsync(Cancellation));
+    }
+
+    [Fact]
+    public async Task The_next_leader_publishes_the_messages_that_a_paused_leader_had_claimed()
+    {
+        await using PostgreSqlServer database = new();
+        await database.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
+        await using Instance old = new(server, database), next = new(server, database);
+        await next.Get<BankMigrator>().MigrateAsync(Cancellation);
+        next.Saving.Resume();
+        next.Publishing.Resume();
+        for (int amount = 1; amount <= 3; amount++)
+            await next.Get<Deposits>().AddAsync(1, amount, Cancellation);
+
+        await old.Get<IHost>().StartAsync(Cancellation);
+        await old.Publishing.ReachedAsync();
+        await next.Get<IHost>().StartAsync(Cancellation);
+        await old.LoseSessionUnnoticedAsync();
+
+        await using BankContext db = await next.Get<IDbContextFactory<BankContext>>().CreateDbContextAsync(Cancellation);
+        await Eventually.HoldsAsync(async () => !await db.Outbox.AnyAsync(Cancellation), static () => "the outbox is not empty");
+        Assert.Equal([1L, 2L, 3L], next.Published);
+    }
+
+    private sealed class PausePoint
+    {
+        private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async Task ReachedAsync(params Task[] work) => await await Task.WhenAny([_reached.Task, .. work]).WaitAsync(Hang.Limit, Cancellation);
+
+        public void Resume() => _resumed.TrySetResult();
+
+        public Task PassAsync(CancellationToken cancellationToken)
+        {
+            _reached.TrySetResult();
+            return _resumed.Task.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>One instance of the application. It pauses before it saves or publishes, and reconnects once the database has answered a save.</summary>
+    private sealed class Instance : SaveChangesInterceptor, IMessageBroker, IAsyncDisposable
+    {
+        private readonly EmbeddedServer _server;
+        private readonly FaultProxy _proxy;
+        private readonly IHost _host;
+
+        public Instance(EmbeddedServer server, PostgreSqlServer database)
+        {
+            _server = server;
+            _proxy = FaultProxy.Start(server.ConnectionString);
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+            builder.Configuration["ConnectionStrings:coordination"] = _proxy.ConnectionString;
+            builder.Services.AddDbContextFactory<BankContext>(options => options.UseNpgsql(database.ConnectionString).AddInterceptors(this));
+            builder.Services.AddSingleton<Deposits>().AddSingleton<BankMigrator>().AddSingleton<IMessageBroker>(this);
+            builder.AddCoordination().UseTestClock().AddElectedService<OutboxSender>("/leaders/outbox");
+            _host = builder.Build();
+        }
+
+        public PausePoint Saving { get; } = new();
+
+        public PausePoint Publishing { get; } = new();
+
+        public ConcurrentQueue<long> Published { get; } = new();
+
+        public T Get<T>()
+            where T : notnull => _host.Services.GetRequiredService<T>();
+
+        public async Task LoseSessionUnnoticedAsync()
+        {
+            _proxy.BlackHole();
+            Assert.True(await _server.ExpireSessionAsync(Get<ICoordinationClient>().Session.Id, Cancellation));
+        }
+
+        public async Task PublishAsync(long id, string text, CancellationToken cancellationToken)
+        {
+            await Publishing.PassAsync(cancellationToken);
+            Published.Enqueue(id);
+        }
+
+        public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
+            DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default)
+        {
+            await Saving.PassAsync(cancellationToken);
+            eventData.Context!.SavedChanges += (_, _) => _proxy.Heal();
+            eventData.Context.SaveChangesFailed += (_, _) => _proxy.Heal();
+            return result;
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            _proxy.Heal();
+            await _host.StopAsync(Cancellation);
+            await ((IAsyncDisposable)_host).DisposeAsync();
+            await _proxy.DisposeAsync();
+        }
+    }
+}
