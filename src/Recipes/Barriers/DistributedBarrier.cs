@@ -13,7 +13,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
     {
         await LeaveContext.Now();
         byte[] data = Encoding.UTF8.GetBytes(RecipeContext.DefaultIdentity);
-        long? before = await LastSiblingChangeAsync(cancellationToken);
+        (long, int)? before = await SiblingDeletionsAsync(cancellationToken);
         while (true)
         {
             try
@@ -32,7 +32,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
                     return false;
 
                 // The create may have succeeded, and another client may have opened the barrier since. A retry would close it twice.
-                if (before is null || before != await LastSiblingChangeAsync(cancellationToken))
+                if (before is null || before != await SiblingDeletionsAsync(cancellationToken))
                     throw;
             }
         }
@@ -70,12 +70,15 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             throw new TimeoutException($"{TimeoutText.After(wait)} waiting for the barrier {path} to open.");
     }
 
-    /// <summary>Returns the zxid at which the parent last gained or lost a child: 0 if it never has, or null if the ACL hides it.</summary>
-    private async Task<long?> LastSiblingChangeAsync(CancellationToken cancellationToken)
+    /// <summary>Returns a value that changes whenever the parent loses a child, or null if the ACL hides it.</summary>
+    private async Task<(long Parent, int Count)?> SiblingDeletionsAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return !path.IsRoot && await context.Client.ExistsAsync(path.Parent, cancellationToken) is { Cversion: not 0 } parent ? parent.Pzxid : 0;
+            // Creating a child raises both numbers.
+            ZnodeStat parent = path.IsRoot ? default : await context.Client.ExistsAsync(path.Parent, cancellationToken) ?? default;
+            int count = unchecked(parent.Cversion - parent.NumChildren);
+            return count == 0 ? (0, 0) : (parent.Czxid, count);
         }
         catch (AccessDeniedException)
         {

@@ -24,7 +24,7 @@ public interface ILeaderLatch : IAsyncDisposable
     /// Joins the election and waits until this participant is the leader. If the call fails or is canceled, its znode is deleted.
     /// </summary>
     /// <param name="cancellationToken">A token to cancel the wait and leave the election.</param>
-    /// <returns>The leadership term. Dispose it to resign.</returns>
+    /// <returns>The leadership term. Dispose it to resign, and also when it is lost and its work has stopped.</returns>
     /// <exception cref="ConnectionUnavailableException">No server could be reached to join the election.</exception>
     ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default);
 

@@ -26,6 +26,20 @@ public sealed class ReopenedGateTests
     }
 
     [Fact]
+    public async Task A_close_that_never_arrived_is_repeated_although_another_barrier_was_closed()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        client.Before = async (step, _, token) =>
+        {
+            if (step == "create" && await fixture.NewClient().CreateBarrier("/barriers/other").CloseAsync(token))
+                throw new OutcomeUnknownException("The request was lost.");
+        };
+
+        Assert.True(await client.CreateBarrier(Path).CloseAsync());
+    }
+
+    [Fact]
     public async Task A_close_that_never_arrived_is_repeated()
     {
         await using var fixture = new FakeFixture();

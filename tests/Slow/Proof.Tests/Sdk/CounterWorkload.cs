@@ -23,7 +23,9 @@ internal sealed class CounterWorkload() : Workload("counter")
 
     protected override async Task StepAsync(ProxiedClient client, Random random, CancellationToken stop)
     {
-        _results.Enqueue(await client.Client.CreateCounter(Path).AddAsync(1, CancellationToken.None));
+        // The second and third additions share a write.
+        IDistributedCounter counter = client.Client.CreateCounter(Path);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(async _ => _results.Enqueue(await counter.AddAsync(1, CancellationToken.None))));
         CountStep();
         await Task.Delay(random.Next(60), stop);
     }
