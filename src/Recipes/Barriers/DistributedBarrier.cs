@@ -13,6 +13,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
     {
         await LeaveContext.Now();
         byte[] data = Encoding.UTF8.GetBytes(RecipeContext.DefaultIdentity);
+        (long, int)? before = await SiblingDeletionsAsync(cancellationToken);
         while (true)
         {
             try
@@ -26,7 +27,13 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
             catch (OutcomeUnknownException)
             {
-                // Retry the create. If the lost attempt succeeded, the retry finds the barrier closed, which is all that matters.
+                await context.Client.SyncAsync(path, cancellationToken);
+                if (await context.Client.ExistsAsync(path, cancellationToken) is not null)
+                    return false;
+
+                // The create may have succeeded, and another client may have opened the barrier since. A retry would close it twice.
+                if (before is null || before != await SiblingDeletionsAsync(cancellationToken))
+                    throw;
             }
         }
     }
@@ -49,7 +56,8 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
             catch (OutcomeUnknownException)
             {
-                // The next iteration checks whether the znode was deleted.
+                // The next iteration checks whether the znode was deleted. A lagging server could still show it.
+                await context.Client.SyncAsync(path, cancellationToken);
             }
         }
     }
@@ -60,6 +68,22 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
         await LeaveContext.Now();
         if (!await WaitLimit.RunAsync(context, path, wait, WaitUntilOpenAsync, cancellationToken))
             throw new TimeoutException($"{TimeoutText.After(wait)} waiting for the barrier {path} to open.");
+    }
+
+    /// <summary>Returns a value that changes whenever the parent loses a child, or null if the ACL hides it.</summary>
+    private async Task<(long Parent, int Count)?> SiblingDeletionsAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            // Creating a child raises both numbers.
+            ZnodeStat parent = path.IsRoot ? default : await context.Client.ExistsAsync(path.Parent, cancellationToken) ?? default;
+            int count = unchecked(parent.Cversion - parent.NumChildren);
+            return count == 0 ? (0, 0) : (parent.Czxid, count);
+        }
+        catch (AccessDeniedException)
+        {
+            return null;
+        }
     }
 
     private async Task<bool> WaitUntilOpenAsync(WaitLimit limit, CancellationToken cancellationToken)
