@@ -19,18 +19,24 @@ internal sealed class EntryWindow
     /// <summary>Held by the first waiting caller until its request is queued, so that the thread pool cannot reorder the callers.</summary>
     private readonly SemaphoreSlim _first = new(1);
 
-    /// <exception cref="ConnectionUnavailableException">The client was disconnected when the call's operation timeout ended.</exception>
-    public async Task<T> RunAsync<T>(RecipeContext context, ZnodePath path, Func<Task<T>> enter, CancellationToken cancellationToken)
+    /// <summary>When a waiting caller last found the client connected. <see cref="_first"/> guards it.</summary>
+    private long _connectedAt;
+
+    /// <summary>Calls <paramref name="enter"/> in the caller's turn. Both tokens end only the wait for that turn.</summary>
+    /// <exception cref="ConnectionUnavailableException">The client was disconnected for the operation timeout.</exception>
+    public async Task<T> RunAsync<T>(
+        RecipeContext context, ZnodePath path, Func<Task<T>> enter, CancellationToken elapsed, CancellationToken cancellationToken)
     {
         if (TryTakeSlot())
             return await UseSlotAsync(enter);
 
         long began = context.Time.GetTimestamp();
         Task<T> entering;
-        await _first.WaitAsync(cancellationToken);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(elapsed, cancellationToken);
+        await _first.WaitAsync(either.Token);
         try
         {
-            await TakeSlotAsync(context, path, began, cancellationToken);
+            await TakeSlotAsync(context, path, began, either.Token);
             entering = UseSlotAsync(enter);
         }
         finally
@@ -78,7 +84,8 @@ internal sealed class EntryWindow
         try
         {
             if (context.Client.ConnectionProblem is not null)
-                await WaitForServerAsync(context, path, began, cancellationToken);
+                await WaitForServerAsync(context, path, Math.Max(began, _connectedAt), cancellationToken);
+            _connectedAt = context.Time.GetTimestamp();
         }
         catch (Exception)
         {

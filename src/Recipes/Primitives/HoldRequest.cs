@@ -65,12 +65,18 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         while (true)
         {
             QueueArrival arrival;
+            CancellationToken elapsed = limit.HasElapsed || acquisition.HasEntered ? CancellationToken.None : limit.Elapsed;
             try
             {
-                arrival = await EnterAsync(acquisition, limit, cancellationToken);
+                arrival = await EnterAsync(acquisition, limit, elapsed, cancellationToken);
                 failures = 0;
                 hasQueued = acquisition.HasEntered = true;
                 Entered?.Invoke();
+            }
+            catch (OperationCanceledException) when (elapsed.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                // The timeout elapsed in the backlog, so the caller is now one that cannot wait.
+                return await RunGatedAsync(acquisition, limit, position, hasQueued, cancellationToken);
             }
             catch (SessionLostException) when (++failures < MaxConsecutiveEntries)
             {
@@ -86,49 +92,58 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 continue;
             }
 
-            Contender contender = arrival.Contender;
-            Hold? hold = null;
-            IDisposable? sessionHold = null;
-            try
-            {
-                WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
-                    ? Queue.WaitUntilFirstAsync(arrival, limit, acquisition, cancellationToken)
-                    : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
-                while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
-                {
-                    // A quorum must confirm that the session is alive before the lock is granted. That can take long during an outage, so
-                    // check afterward that the contender's znode still exists.
-                    await ConfirmAsync(reservation, limit, cancellationToken);
-                    outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), limit, acquisition, cancellationToken);
-                }
+            (Hold? hold, bool hasTimedOut) = await WaitAsync(arrival, reservation, acquisition, limit, position, cancellationToken);
+            if (hold is not null || hasTimedOut)
+                return hold;
 
-                // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
-                if (sessionHold is not null)
-                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
-                if (hold is not null || outcome == WaitOutcome.Behind)
-                    return hold;
-            }
-            finally
-            {
-                if (hold is null)
-                {
-                    Queue.Abandon(contender);
-                    sessionHold?.Dispose();
-                }
-            }
-
-            context.Logger.Reentering(contender.Path);
+            context.Logger.Reentering(arrival.Contender.Path);
             await Task.Delay(ShortestDelay, context.Time, cancellationToken);
         }
     }
 
-    private Task<QueueArrival> EnterAsync(Acquisition acquisition, WaitLimit limit, CancellationToken cancellationToken)
+    private Task<QueueArrival> EnterAsync(Acquisition acquisition, WaitLimit limit, CancellationToken elapsed, CancellationToken cancellationToken)
     {
         return acquisition.HasEntered
             ? CreateAsync()
-            : ClientState.Of(context.Client).EntryWindow.RunAsync(context, Queue.Path, CreateAsync, cancellationToken);
+            : ClientState.Of(context.Client).EntryWindow.RunAsync(context, Queue.Path, CreateAsync, elapsed, cancellationToken);
 
         Task<QueueArrival> CreateAsync() => Queue.EnterAsync(identity.Data(acquisition.Activity), limit, cancellationToken);
+    }
+
+    /// <summary>Waits until the contender holds, times out or is gone. Unless it holds, its znode is deleted.</summary>
+    private async ValueTask<(Hold? Hold, bool HasTimedOut)> WaitAsync(
+        QueueArrival arrival, ISessionReservation reservation, Acquisition acquisition, WaitLimit limit, IProgress<int>? position,
+        CancellationToken cancellationToken)
+    {
+        Contender contender = arrival.Contender;
+        Hold? hold = null;
+        IDisposable? sessionHold = null;
+        try
+        {
+            WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
+                ? Queue.WaitUntilFirstAsync(arrival, limit, acquisition, cancellationToken)
+                : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
+            while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
+            {
+                // A quorum must confirm that the session is alive before the lock is granted. That can take long during an outage, so
+                // check afterward that the contender's znode still exists.
+                await ConfirmAsync(reservation, limit, cancellationToken);
+                outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), limit, acquisition, cancellationToken);
+            }
+
+            // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
+            if (sessionHold is not null)
+                hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
+            return (hold, outcome == WaitOutcome.Behind);
+        }
+        finally
+        {
+            if (hold is null)
+            {
+                Queue.Abandon(contender);
+                sessionHold?.Dispose();
+            }
+        }
     }
 
     private async Task ConfirmAsync(ISessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)

@@ -40,7 +40,7 @@ public sealed class BacklogTests : IAsyncDisposable
         RecipeContext context = RecipeContext.Of(client) with { Time = time };
         var window = new EntryWindow();
         var answer = new TaskCompletionSource<bool>();
-        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => window.RunAsync(context, ZnodePath.Root, () => answer.Task, default))];
+        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => window.RunAsync(context, ZnodePath.Root, () => answer.Task, default, default))];
         client.ConnectionProblem = isOutage ? "The server is down." : null;
         client.Before = static (_, _, token) => new TaskCompletionSource().Task.WaitAsync(token);
 

@@ -47,6 +47,21 @@ public sealed class RushTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Callers_that_time_out_in_a_backlog_create_few_znodes()
+    {
+        await HoldAsync("lock");
+        _log.Proxy.BlackHole(FrameDirection.ToClient);
+        Task<IAsyncDisposable?>[] waiters = await StartAsync("lock", EntryWindow.Size + Callers, Wait);
+
+        _time.Advance(Wait);
+        await RecipeFixture.UntilAsync(() => _log.Requests.Contains(OpCode.Multi), "the backlog counts the vacancies");
+        _log.Proxy.Heal();
+
+        Assert.All(await Task.WhenAll(waiters).WaitAsync(Hang.Limit), Assert.Null);
+        Assert.InRange(Creates - EntryWindow.Size, 0, Callers / 2);
+    }
+
+    [Fact]
     public async Task Readers_that_time_out_together_share_their_check_of_the_writers()
     {
         const int Writers = 20;

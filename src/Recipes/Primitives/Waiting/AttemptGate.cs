@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -39,14 +40,12 @@ internal sealed class AttemptGate(ContenderQueue queue, int count, object gate)
         bool isAnswered = false;
         try
         {
-            if (round is null || await round.AdmitsAsync(cancellationToken))
-                result = await attempt();
+            result = await (round is null ? attempt() : round.RunAsync(attempt, cancellationToken));
             isAnswered = true;
             return result;
         }
         finally
         {
-            round?.Exit(isAnswered);
             lock (all)
             {
                 if (isAnswered && result is null)
@@ -111,30 +110,43 @@ internal sealed class AttemptGate(ContenderQueue queue, int count, object gate)
     internal readonly record struct Key(ZnodePath Path, ContenderKind Kind, int Capacity, int Count);
 
     /// <summary>The callers that share one count.</summary>
+    [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "No wait handle is created.")]
     private sealed class Round
     {
-        private readonly TaskCompletionSource<int> _admitted = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private readonly TaskCompletionSource<bool> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private int _asked;
+        private readonly SemaphoreSlim _turns = new(0);
+        private int _vacancies;
+        private int _hasFailed;
 
         public int Callers { get; set; }
 
-        public void Admit(int callers) => _admitted.SetResult(callers);
-
-        public async Task<bool> AdmitsAsync(CancellationToken cancellationToken)
+        public void Admit(int vacancies)
         {
-            int admitted = await _admitted.Task.WaitAsync(cancellationToken);
-            if (Interlocked.Increment(ref _asked) <= admitted)
-                return true;
-
-            // If an admitted caller throws, the vacancy remains, so the others must not report that another caller has it.
-            return admitted > 0 && !await _answered.Task.WaitAsync(cancellationToken);
+            _vacancies = vacancies;
+            _turns.Release(vacancies > 0 ? Math.Min(vacancies, Callers) : Callers);
         }
 
-        public void Exit(bool isAnswered)
+        /// <summary>Runs the caller's attempt, or returns null once other callers have had an answer for every vacancy.</summary>
+        public async Task<T?> RunAsync<T>(Func<Task<T?>> attempt, CancellationToken cancellationToken)
+            where T : class
         {
-            if (_admitted.Task.IsCompleted)
-                _answered.TrySetResult(isAnswered);
+            await _turns.WaitAsync(cancellationToken);
+            if (Volatile.Read(ref _vacancies) <= 0)
+                return null;
+
+            try
+            {
+                T? result = await attempt();
+                if (Interlocked.Decrement(ref _vacancies) == 0)
+                    _turns.Release(Callers);
+                return result;
+            }
+            catch (Exception e)
+            {
+                // A canceled caller passes its turn on. Any other failure probably awaits every caller, so they all try at once.
+                bool isFirstFailure = e is not OperationCanceledException && Interlocked.Exchange(ref _hasFailed, 1) == 0;
+                _turns.Release(isFirstFailure ? Callers : 1);
+                throw;
+            }
         }
     }
 }

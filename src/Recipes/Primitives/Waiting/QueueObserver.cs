@@ -109,11 +109,13 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     {
         LocalQueue queue = waiter.Queue;
         var own = new TaskCompletionSource<int?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        while (MayBeBlocked() && queue.ShareCheck(own.Task) is var check && check != own.Task)
+
+        // The first check that this reader finds was sent before its timeout, and can miss a release.
+        for (bool isRecent = false; MayBeBlocked() && queue.ShareCheck(own.Task) is var check && check != own.Task; isRecent = true)
         {
             if (await check.WaitAsync(cancellationToken) is not { } upTo)
                 break;
-            if (queue.TryFindBlocker(waiter, Math.Min(upTo, contender.Sequence), out string? writer) && writer is not null)
+            if (isRecent && queue.TryFindBlocker(waiter, Math.Min(upTo, contender.Sequence), out string? writer) && writer is not null)
                 return new(new(IsPresent: true, Ahead: 1, writer), queue.First, ChangedBy: 0, ContenderName.IsProtected(writer) ? [] : [writer]);
         }
 
