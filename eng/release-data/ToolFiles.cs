@@ -98,6 +98,7 @@ internal sealed class ToolFiles(string directory)
         {
             WorkingDirectory = directory,
             RedirectStandardOutput = true,
+            UseShellExecute = false,
         };
 
         // Remove inherited COORDINATION_ variables, which would override the context and could point to another server.

@@ -88,7 +88,8 @@ internal sealed class FakeTree
             _zxid++;
             var znode = new Znode(path, data.ToArray(), new ZnodeStat { Czxid = _zxid, Mzxid = _zxid, Pzxid = _zxid, EphemeralOwner = owner, DataLength = data.Length });
             _znodes[path.Value] = znode;
-            _znodes[parentPath.Value] = parent with { Stat = parent.Stat with { Cversion = parent.Stat.Cversion + 1, Pzxid = _zxid } };
+            ZnodeStat stat = parent.Stat;
+            _znodes[parentPath.Value] = parent with { Stat = stat with { Cversion = stat.Cversion + 1, NumChildren = stat.NumChildren + 1, Pzxid = _zxid } };
             Signal();
             return znode;
         }
@@ -117,7 +118,7 @@ internal sealed class FakeTree
             {
                 _zxid++;
                 if (_znodes.TryGetValue(path.Parent.Value, out Znode? parent))
-                    _znodes[path.Parent.Value] = parent with { Stat = parent.Stat with { Pzxid = _zxid } };
+                    _znodes[path.Parent.Value] = parent with { Stat = parent.Stat with { NumChildren = parent.Stat.NumChildren - 1, Pzxid = _zxid } };
                 Signal();
             }
 

@@ -52,14 +52,12 @@ public sealed class LostReplyTests
         await client.ConnectAsync();
         proxy.BlackHole(FrameDirection.ToClient);
 
-        for (int i = 1; i <= 5; i++)
-        {
-            using var enough = new CancellationTokenSource();
-            Task attempt = client.CreateLock(Path).AcquireAsync(cancellationToken: enough.Token).AsTask();
-            await RecipeFixture.UntilChildrenAsync(observer, Path, 1 + i);
-            await enough.CancelAsync();
+        using var enough = new CancellationTokenSource();
+        Task[] attempts = [.. Enumerable.Range(0, 5).Select(_ => client.CreateLock(Path).AcquireAsync(cancellationToken: enough.Token).AsTask())];
+        await RecipeFixture.UntilChildrenAsync(observer, Path, 1 + attempts.Length);
+        await enough.CancelAsync();
+        foreach (Task attempt in attempts)
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => attempt);
-        }
 
         Assert.Equal(1, client.PendingGuaranteedDeletes);
         proxy.Heal();

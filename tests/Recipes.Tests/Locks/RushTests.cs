@@ -54,7 +54,7 @@ public sealed class RushTests : IAsyncLifetime
         Task<IAsyncDisposable?>[] waiters = await StartAsync("lock", EntryWindow.Size + Callers, Wait);
 
         _time.Advance(Wait);
-        await RecipeFixture.UntilAsync(() => _log.Requests.Contains(OpCode.Multi), "the backlog counts the vacancies");
+        await RecipeFixture.UntilAsync(() => _log.Requests.Count(static type => type == OpCode.GetChildren2) > 1, "the backlog counts the vacancies");
         _log.Proxy.Heal();
 
         Assert.All(await Task.WhenAll(waiters).WaitAsync(Hang.Limit), Assert.Null);

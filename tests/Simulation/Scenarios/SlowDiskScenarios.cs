@@ -173,9 +173,9 @@ internal static class SlowDiskScenarios
         context.Until("all clients are served", () => clients.All(client => client.IsServedBy(context.Server(client.Home))));
         play(context);
     })
-    {
-        Adapt = plan => Defaults(plan) with { LocalSessions = localSessions },
-    };
+        {
+            Adapt = plan => Defaults(plan) with { LocalSessions = localSessions },
+        };
 
     private static RunPlan Defaults(RunPlan plan) => plan with { Clients = 6, Tick = 2000, ThinkTime = 50_000 };
 
