@@ -77,20 +77,32 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
         })
         .AddCacheInvalidation("/invalidation").AddLocks().Services.BuildServiceProvider();
 
-    /// <summary>Doubles or halves the rate, and then bisects. A rate fails only if it fails twice, so that one stall does not decide.</summary>
+    /// <summary>
+    /// Doubles or halves the rate, and then bisects. It ends by trying the lowest failed rate again, and continues if that holds now, so that
+    /// neither a stall of the machine nor a server that was still warming up decides the result.
+    /// </summary>
     private static ArrivalRun Search(Func<int, ArrivalRun> measure)
     {
         ArrivalRun? held = null;
-        ArrivalRun? failed = null;
-        for (int rate = FirstRate; rate >= LowestRate && !(failed?.Rate <= held?.Rate * Precision);)
+        Stack<int> failed = [];
+        (int rate, bool isRetry) = (FirstRate, false);
+        while (true)
         {
             ArrivalRun run = measure(rate);
-            run = run.Holds ? run : measure(rate);
-            (held, failed) = run.Holds ? (run, failed) : (held, run);
-            rate = failed is null ? 2 * rate : ((held?.Rate ?? 0) + failed.Rate) / 2;
-        }
+            if (run.Holds)
+                held = run;
+            else if (isRetry || rate <= LowestRate)
+                return held ?? run;
+            else
+                failed.Push(rate);
 
-        return held ?? failed!;
+            int lower = held?.Rate ?? 0;
+            isRetry = failed.TryPeek(out int upper) && upper <= lower * Precision;
+            if (isRetry)
+                rate = failed.Pop();
+            else
+                rate = failed.Count == 0 ? 2 * rate : (lower + upper) / 2;
+        }
     }
 
     private async Task MeasureRedisAsync(TimeSpan delay)
