@@ -36,7 +36,9 @@ internal sealed class Deployment(bool isApache) : IDisposable
     }
 
     /// <summary>Starts an application with the product's own client library.</summary>
-    public Application Start(string role) => isApache ? StartCurator(role) : StartSdk(role);
+    /// <param name="servers">The connection string, or null for the addresses of all members.</param>
+    public Application Start(string role, string? servers = null) =>
+        isApache ? StartCurator(role, servers) : StartSdk(role, $"--ConnectionStrings:Coordination={servers ?? Ensemble.ConnectionString}");
 
     public Application StartSdk(string role, params string[] settings) => Application.DotNet(role,
     [
@@ -45,12 +47,12 @@ internal sealed class Deployment(bool isApache) : IDisposable
         .. settings,
     ]);
 
-    public Application StartCurator(string role) => new(port => new ProcessStartInfo("java",
+    public Application StartCurator(string role, string? servers = null) => new(port => new ProcessStartInfo("java",
     [
         "-Dzookeeper.client.secure=true", "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
         $"-Dzookeeper.ssl.trustStore.location={Ensemble.AuthoritiesFile}", $"-Dzookeeper.ssl.keyStore.location={Ensemble.CertificateFile}",
         "-Dsun.net.httpserver.nodelay=true", "-Dsun.net.httpserver.maxIdleConnections=10000",
-        "-cp", ClassPath.Value, "CuratorApplication", Ensemble.ConnectionString, role, $"{port}",
+        "-cp", ClassPath.Value, "CuratorApplication", servers ?? Ensemble.ConnectionString, role, $"{port}",
     ]));
 
     public void Dispose() => _ensemble?.Dispose();

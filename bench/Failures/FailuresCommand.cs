@@ -4,10 +4,11 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Failures;
 
-/// <summary>`failures`: measures four kinds of failure at an application's HTTP endpoints. The exit code is 1 if a target is missed.</summary>
+/// <summary>`failures`: measures five kinds of failure at an application's HTTP endpoints. The exit code is 1 if a target is missed.</summary>
 internal static class FailuresCommand
 {
-    private const string RowNames = "silent/SYSTEM/{follower,leader,kill}, disk/SYSTEM/{follower,leader}, service/SYSTEM, "
+    private const string RowNames = "silent/SYSTEM/{follower,leader,kill}, address/SYSTEM/{follower,leader,firewall}, "
+        + "disk/SYSTEM/{follower,leader}, service/SYSTEM, "
         + "holder/SYSTEM/{default,recovery} and holder/{redis,postgresql}, where SYSTEM is coordination or apache";
 
     public static Command Create()
@@ -30,7 +31,11 @@ internal static class FailuresCommand
         ThreadPool.SetMinThreads(16, 16);
         using var coordination = new Deployment(isApache: false);
         using var apache = new Deployment(isApache: true);
-        FailureTable[] tables = [new SilentMemberTable(only), new SlowDiskTable(only), new CrashedServiceTable(only), new CrashedHolderTable(only)];
+        FailureTable[] tables =
+        [
+            new SilentMemberTable(only), new SingleAddressTable(only), new SlowDiskTable(only), new CrashedServiceTable(only),
+            new CrashedHolderTable(only),
+        ];
         foreach (FailureTable table in tables)
         {
             await table.MeasureAsync(coordination, apache);

@@ -55,7 +55,7 @@ internal sealed class SilentMemberTable(string[] only) : FailureTable(
     }
 
     /// <summary>Sends at a fixed rate, without waiting for responses, until a second's requests have all been answered promptly.</summary>
-    private static async Task<Reply[]> SendUntilHealthyAsync(Instance instance)
+    public static async Task<Reply[]> SendUntilHealthyAsync(Instance instance)
     {
         List<Task<Reply[]>> rounds = [];
         using var timer = new PeriodicTimer(Instance.Interval);

@@ -43,7 +43,7 @@ internal enum ReceiveResult
 }
 
 /// <summary>A non-blocking socket with framing and optional TLS. Requires the I/O lock.</summary>
-internal sealed class ServerConnection : IDisposable
+internal sealed class ServerConnection : IWatchedConnection, IDisposable
 {
     // The number of buffered output bytes at which the client stops writing requests. It is enough to fill a socket buffer. Further
     // requests stay in the request queue, where they can still be canceled.
@@ -72,7 +72,7 @@ internal sealed class ServerConnection : IDisposable
 
     public IPEndPoint EndPoint { get; }
 
-    /// <summary>The server's name in the connection string.</summary>
+    /// <inheritdoc/>
     public string Host { get; }
 
     /// <summary>The TLS channel after its handshake, or null.</summary>
@@ -84,10 +84,10 @@ internal sealed class ServerConnection : IDisposable
     /// <summary>Whether new requests wait for another connection, which is opened when those in flight have finished.</summary>
     public bool IsRetiring { get; set; }
 
-    /// <summary>The heartbeat timeout that the server has announced, or zero if it sends no <see cref="MemberHeartbeats"/>.</summary>
-    public TimeSpan HeartbeatTimeout { get; set; }
+    /// <inheritdoc/>
+    public MemberHeartbeat Heartbeat { get; set; }
 
-    /// <summary>A counter that changes when bytes arrive or a stage begins.</summary>
+    /// <inheritdoc/>
     public long Progress { get; private set; }
 
     public bool IsClosed { get; private set; }
@@ -217,6 +217,7 @@ internal sealed class ServerConnection : IDisposable
     {
         EnsureInputSpace();
         Memory<byte> free = _input.AsMemory(_inputEnd);
+        long ciphertext = Tls?.ReceivedBytes ?? 0;
         int count;
         SocketError error;
         try
@@ -229,6 +230,9 @@ internal sealed class ServerConnection : IDisposable
             return ReceiveResult.Ended;
         }
 
+        // On a slow link, one TLS record can take longer than the heartbeat timeout.
+        if (Tls?.ReceivedBytes > ciphertext)
+            Progress++;
         if (error == SocketError.WouldBlock)
             return ReceiveResult.Empty;
         if (error != SocketError.Success || count == 0)

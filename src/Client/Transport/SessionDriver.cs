@@ -32,10 +32,10 @@ internal sealed class SessionDriver(
     private const string LostWhileConnecting = "the session was presumed lost while connecting";
 
     private readonly HistoryMonitor _history = new(session, publisher, requests, log);
+    private readonly ConnectPlan _plan = connector.Plan;
     private readonly IClientClock _clock = time.Clock;
     private ServerConnection? _connection;
     private bool _isNewSession;
-    private bool _isSwitching;
     private bool _isClosing;
     private bool _isCloseSent;
     private TimeSpan _closeBy;
@@ -43,6 +43,8 @@ internal sealed class SessionDriver(
 
     /// <summary>Authenticates each connection, or null if SASL is off.</summary>
     public SaslAuthenticator? Sasl { private get; init; }
+
+    public HeartbeatRequests Heartbeats { get; } = new(session, requests, connector.Plan.Silence);
 
     public ServerConnection? Connection => _connection ?? connector.Attempt;
 
@@ -56,7 +58,7 @@ internal sealed class SessionDriver(
 
     private TimeSpan CloseBy => time.FromPauseClock(_closeBy);
 
-    private bool CanCloseGracefully => _isSwitching || _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
+    private bool CanCloseGracefully => _plan.IsSwitching || _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
 
     /// <summary>Runs one iteration: timers, connecting, reading and writing.</summary>
     /// <param name="demand">What callers need from the session.</param>
@@ -81,12 +83,12 @@ internal sealed class SessionDriver(
         StepSwitch(now);
         if (_connection is { Stage: ConnectionStage.Established } established)
             SendDue(established, now);
-        if (connector.Silence.Step(_isClosing ? null : Connection, requests.AwaitsResponse, now))
-            Disconnect("the server is silent, and another server responds");
+        if (connector.Watch(_isClosing ? null : Connection, requests.AwaitsResponse, now) is { } reason)
+            Disconnect(reason);
         if (_connection is { } writable && !writable.Flush())
             ClosedByServer(writable);
 
-        if (!IsEstablished && !_isSwitching)
+        if (!IsEstablished && !_plan.IsSwitching)
             requests.FailOverdue(connector.Failures, now);
         publisher.Deadline(session.Deadline);
         return !(_isClosing && (!CanCloseGracefully || now >= CloseBy)) && session.State != SessionState.Closed;
@@ -108,7 +110,7 @@ internal sealed class SessionDriver(
             return false;
 
         SendDue(connection, now);
-        return connection.Flush() && !connection.WantsWrite && !requests.HasQueued && !(connector.Silence.CheckAt < nextIterationAt)
+        return connection.Flush() && !connection.WantsWrite && !requests.HasQueued && !(_plan.Silence.DueAt < nextIterationAt)
             && Durations.Min(session.NextWhileConnected(), session.Deadline.LostAt) >= nextIterationAt;
     }
 
@@ -118,9 +120,9 @@ internal sealed class SessionDriver(
         TimeSpan now = _clock.Now;
         TimeSpan next = connector.NextDue(now, now + SleepLimit.Of(session.Demand));
         if (IsEstablished)
-            next = Durations.Min(next, session.NextWhileConnected());
+            next = Durations.Min(Durations.Min(next, session.NextWhileConnected()), _isClosing ? null : Heartbeats.NextDue(now));
         else
-            next = Durations.Min(Durations.Min(next, _connection?.StageDeadline), _isSwitching ? session.DeadAt : requests.FirstTimeout);
+            next = Durations.Min(Durations.Min(next, _connection?.StageDeadline), _plan.IsSwitching ? session.DeadAt : requests.FirstTimeout);
         if (session.Id != 0 && !session.ClosesOldSession)
             next = Durations.Min(next, session.Deadline.LostAt);
         return _isClosing ? Durations.Min(next, CloseBy) : next;
@@ -141,8 +143,10 @@ internal sealed class SessionDriver(
         string reason = $"the client's I/O thread failed ({failure.Message})";
         if (_connection is null)
         {
-            if (!connector.TryAbandonPass(reason))
+            if (_plan.Phase == ConnectPhase.Connected)
                 BeginOutage($"{publisher.Session.Server}", reason);
+            else
+                connector.AbandonPass(reason);
         }
         else if (IsEstablished)
         {
@@ -196,14 +200,14 @@ internal sealed class SessionDriver(
             _connection?.IsRetiring = false;
         if (_connection is { IsRetiring: true } && requests.InFlight == 0)
         {
-            _isSwitching = true;
+            _plan.BeginSwitch();
             SuspendRequests("the certificate was renewed");
             session.Disconnected();
-            RedialSameServer(now);
+            RedialSameServer();
         }
-        else if (_isSwitching && (!connector.Failures.IsEmpty || session.ConnectionIsDead(now)))
+        else if (_plan.HasSwitchFailed(now))
         {
-            _isSwitching = false;
+            _plan.EndSwitch();
             log.Suspended($"{publisher.Session.Server}", "could not reconnect after the certificate was renewed", session.Id);
             publisher.Suspended();
         }
@@ -213,7 +217,7 @@ internal sealed class SessionDriver(
     {
         // Cancel the lost token first, because the logger and the meter are application code and could delay the cancellation.
         Ticket = null;
-        _isSwitching = false;
+        _plan.EndSwitch();
         publisher.Lost();
         log.SessionLost(id, reason);
         metrics.SessionLost();
@@ -228,7 +232,7 @@ internal sealed class SessionDriver(
         }
 
         if (!_isClosing)
-            connector.Silence.BeforeSend(connection, requests, now);
+            Heartbeats.BeforeSend(connection, now);
         _history.BeforeSend(connection, now);
         requests.WriteDue(connection, now);
         if (_isClosing && !requests.HasQueued && !_isCloseSent)
@@ -300,7 +304,7 @@ internal sealed class SessionDriver(
                 break;
             case ReplyOutcome.SessionExpired:
                 SuspendRequests("the session has expired");
-                SessionEnded("the server reported that it has expired", now);
+                SessionEnded("the server reported that it has expired");
                 break;
             case ReplyOutcome.AuthenticationRequired:
                 RejectCredentials();
@@ -309,7 +313,7 @@ internal sealed class SessionDriver(
                 _closeBy = Durations.Min(_closeBy, time.PauseClock.Now + LingerTime);
                 break;
             case ReplyOutcome.SessionClosed:
-                SessionEnded("the client closed it", now);
+                SessionEnded("the client closed it");
                 break;
         }
     }
@@ -388,10 +392,10 @@ internal sealed class SessionDriver(
                 connection.Enter(ConnectionStage.ClosingSession, now + connector.HandshakeTimeout);
                 break;
             case HandshakeResult.CloseOldSessionFirst:
-                RedialSameServer(now);
+                RedialSameServer();
                 break;
             case HandshakeResult.Refused when session.Id != 0:
-                SessionEnded("the server reported that it has expired or does not exist", now);
+                SessionEnded("the server reported that it has expired or does not exist");
                 break;
             case HandshakeResult.ReadOnly:
                 AttemptFailed("the server is read-only because it has lost its quorum", now);
@@ -405,7 +409,7 @@ internal sealed class SessionDriver(
     private void Establish(ServerConnection connection, TimeSpan now)
     {
         connection.Enter(ConnectionStage.Established, default);
-        _isSwitching = false;
+        _plan.EndSwitch();
         connector.Failures.Clear();
         Ticket = session.IsReadOnly ? null : session.ToTicket();
         if (!_isNewSession)
@@ -422,7 +426,7 @@ internal sealed class SessionDriver(
         publisher.Connected(session, connection);
         _history.Connected(connection, _isNewSession, now);
         if (session.IsReadOnly)
-            connector.ReadWriteSearch.Start(connector.Servers, LeaveReadOnlyServer);
+            connector.ReadWriteSearch.Start(_plan.Servers, LeaveReadOnlyServer);
         requests.Watches.Reconnected();
         connector.Succeeded(connection);
     }
@@ -433,7 +437,7 @@ internal sealed class SessionDriver(
             return;
 
         Disconnect($"switching from this read-only server to {writable}, which has a quorum");
-        connector.Prefer(writable, host);
+        _plan.Reconnect(new(writable, host));
     }
 
     /// <summary>Abandons a connection that is not established, and tries the next address.</summary>
@@ -451,24 +455,24 @@ internal sealed class SessionDriver(
         connector.Failed(connection, reason, now);
     }
 
-    private void SessionEnded(string reason, TimeSpan now)
+    private void SessionEnded(string reason)
     {
         connector.ReadWriteSearch.Stop();
         if (!session.ClosesOldSession)
             DeclareLost(session.Id, reason);
         session.Ended();
-        RedialSameServer(now);
+        RedialSameServer();
     }
 
     /// <summary>
     /// Reconnects to the same server without a delay, because it is reachable and the next handshake is for a different session.
     /// </summary>
-    private void RedialSameServer(TimeSpan now)
+    private void RedialSameServer()
     {
         ServerConnection connection = CloseConnection();
         requests.DiscardInFlight();
         if (!_isClosing)
-            connector.Redial(connection, now);
+            _plan.Reconnect(new(connection.EndPoint, connection.Host));
     }
 
     private void ClosedByServer(ServerConnection connection)
@@ -511,7 +515,7 @@ internal sealed class SessionDriver(
         }
 
         if (session.State != SessionState.Closed && !_isClosing)
-            connector.Reconnect();
+            _plan.Reconnect();
     }
 
     private void SuspendRequests(string reason)
@@ -556,7 +560,7 @@ internal sealed class SessionDriver(
 
     private void OnSaslStep(SaslStep step)
     {
-        if ((_isClosing && !_isSwitching) || session.State == SessionState.Closed)
+        if ((_isClosing && !_plan.IsSwitching) || session.State == SessionState.Closed)
             return;
 
         ServerConnection connection = _connection!;

@@ -107,7 +107,7 @@ internal sealed class SessionLoop
     /// <summary>Starts the I/O thread, unless it has started or the client is closed.</summary>
     public void Start(ServerList servers) => _inbox.Start(() =>
     {
-        _connector.Servers = servers;
+        _connector.Plan.Servers = servers;
         Publisher.Chroot = servers.Chroot;
         IoThreadWatchdog.Shared.Start();
         StartThread();
@@ -125,12 +125,6 @@ internal sealed class SessionLoop
             generation = _completions.RegisterIoThread();
         try
         {
-            if (generation == CompletionDispatcher.FirstGeneration)
-            {
-                lock (_ioLock)
-                    _connector.Reconnect();
-            }
-
             RunAndRecover(generation);
         }
         catch (Exception e)
@@ -286,7 +280,7 @@ internal sealed class SessionLoop
     public void Post(Action action) => _inbox.TryPost(action);
 
     /// <summary>Replaces the server list with the ensemble's current members.</summary>
-    public void Follow(ServerAddress[] servers) => Post(() => _connector.Servers.Replace(servers, Random.Shared));
+    public void Follow(ServerAddress[] servers) => Post(() => _connector.Plan.Servers.Replace(servers, Random.Shared));
 
     /// <summary>Adds a credential, which is sent now and on every later connection.</summary>
     public void Authenticate(CredentialEntry entry)
@@ -326,7 +320,7 @@ internal sealed class SessionLoop
     public void ChangeHolds(SessionDemand demand, int change)
     {
         if (demand == SessionDemand.Reserved)
-            _connector.Silence.ChangeWaiters(change, _clock);
+            _driver.Heartbeats.ChangeWaiters(change, _clock);
         if (demand >= SessionDemand.Confirmed)
             Interlocked.Add(ref _confirmedHolds, change);
         if (demand >= SessionDemand.Held)

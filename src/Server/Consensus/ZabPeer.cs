@@ -81,6 +81,9 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Whether this server still leads, but too few followers are connected to commit anything.</summary>
     public bool LeadsWithoutQuorum => _role is LeadingRole leading && !leading.HasQuorum;
 
+    /// <summary>Whether this member has heard from its leader, or as the leader from a quorum, within half the heartbeat timeout.</summary>
+    public bool IsInContact => _role.IsInContact;
+
     public LeaderStatistics? LeaderStatistics => (_role as LeadingRole)?.Statistics;
 
     public ApacheSizeLimit SizeLimit { get; }

@@ -57,6 +57,9 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The bytes that were received but not yet consumed. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
+    /// <summary>Whether bytes were read that have not been consumed, including those that cannot be decrypted yet.</summary>
+    public virtual bool HasInput => _end > _start;
+
     /// <summary>The size of a new receive buffer. The connection can keep it for as long as a request is incomplete or has to wait.</summary>
     public int FirstBuffer => HasSmallBuffers ? SmallBuffer : 16 << 10;
 

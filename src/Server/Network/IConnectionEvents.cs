@@ -26,6 +26,9 @@ internal interface IConnectionEvents
     /// <param name="expiredKey">The certificate's key, if a trusted authority issued it and it has only expired.</param>
     void CertificateRejected(System.Net.IPEndPoint remoteAddress, string reason, string? expiredKey) => HandshakeFailed(remoteAddress, reason);
 
+    /// <summary>Returns the answer to a <see cref="Protocol.ServingProbe"/> that precedes a TLS handshake.</summary>
+    Task<byte> AnswerProbeAsync() => Task.FromResult(Protocol.ServingProbe.NotServing);
+
     /// <summary>The process is out of file descriptors, and accepting is paused.</summary>
     void OutOfDescriptors();
 

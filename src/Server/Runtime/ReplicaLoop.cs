@@ -410,6 +410,9 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
     }
 
     /// <inheritdoc/>
+    public Task<byte> AnswerProbeAsync() => CallAsync(static (_, traffic) => traffic.ProbeAnswer);
+
+    /// <inheritdoc/>
     public void OutOfDescriptors() => _dependencies.Log.OutOfDescriptors();
 
     /// <inheritdoc/>

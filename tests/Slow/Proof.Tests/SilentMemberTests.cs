@@ -42,6 +42,22 @@ public sealed class SilentMemberTests
         await AssertFailoverAsync(ensemble, isLeader ? "unreachable leader" : "unreachable follower", () => network.CutOffAsync(silent.Id));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Clients_of_all_members_keep_their_locks_and_take_new_ones_when_a_member_loses_only_its_peers(bool isLeader)
+    {
+        await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
+
+        // The member would otherwise disconnect its clients after syncLimit ticks.
+        Dictionary<string, string> settings = new(Options.Configuration) { ["syncLimit"] = "1000" };
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(Options with { Network = network, Configuration = settings }, Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess cutOff = isLeader ? leader : ensemble.Members.First(member => member != leader);
+
+        await AssertFailoverAsync(ensemble, isLeader ? "partitioned leader" : "partitioned follower", () => network.SeparateAsync(cutOff.Id));
+    }
+
     [Fact]
     public async Task A_member_that_wakes_with_an_old_handshake_does_not_take_the_session_back()
     {

@@ -8,15 +8,6 @@ internal sealed class ConnectFailures
     private readonly List<(string Server, string Reason)> _last = [];
     private volatile string _advice = "";
 
-    public bool IsEmpty
-    {
-        get
-        {
-            lock (_last)
-                return _last.Count == 0;
-        }
-    }
-
     /// <summary>Sets a sentence that follows the failures until they are cleared.</summary>
     public void Advise(string advice) => _advice = " " + advice;
 

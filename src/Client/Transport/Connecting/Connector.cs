@@ -1,11 +1,10 @@
-using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
 /// <summary>
-/// Opens connections: DNS, TCP and TLS. A <i>pass</i> tries every address of every server once. The caller receives each open connection from
-/// <see cref="Step"/> and reports how its session handshake ended. Requires the I/O lock.
+/// Carries out the <see cref="ConnectPlan"/>: DNS, TCP, TLS and probes. The caller receives each open connection from <see cref="Step"/> and
+/// reports how its session handshake ended. Requires the I/O lock.
 /// </summary>
 internal sealed class Connector
 {
@@ -20,11 +19,9 @@ internal sealed class Connector
     private readonly HostAddresses _hosts;
     private readonly LoopTimeProvider _timers;
     private readonly ReconnectPipeline _retry;
-    private readonly RetryTurn _turn;
-    private readonly ConnectPass _pass = new();
+    private readonly ProbeSockets _probes;
     private Lookup? _lookup;
     private bool _isOutageLogged;
-    private bool _hasFailedAfterTls;
 
     public Connector(
         CoordinationOptions options,
@@ -38,23 +35,20 @@ internal sealed class Connector
     {
         (_options, _session, _inbox, _time, _log) = (options, session, inbox, time, log);
         _hosts = new(services?.Resolver ?? HostResolver.Default);
+        Plan = new(session, new(options, wake.Wake), _hosts.LastGood, Random.Shared);
         Tls = TlsSettings.Of(options.Tls, services?.ConfigureTls);
         Renewal = Tls?.Certificate is { } file ? new(Tls, file, inbox, time, log) : null;
         _timers = new(time.PauseClock, wake.Wake);
-        _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock);
-        _turn = new(options, wake.Wake);
+        _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock, Plan.PassIsDue);
+        _probes = new(Tls is not null, options.MaxReplySize);
         ReadWriteSearch = new(_hosts, Tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
-        Silence = new(this, session, _hosts);
     }
 
-    /// <summary>The servers to try. Set this before the I/O thread starts.</summary>
-    public ServerList Servers { get; set; } = null!;
+    public ConnectPlan Plan { get; }
 
     public ConnectFailures Failures { get; } = new();
 
     public ReadWriteSearch ReadWriteSearch { get; }
-
-    public SilenceMonitor Silence { get; }
 
     public TlsSettings? Tls { get; }
 
@@ -67,38 +61,25 @@ internal sealed class Connector
     public TimeSpan HandshakeTimeout => Limit(_session.Timeout / 3, MinHandshakeTimeout);
 
     // Limit the time per server, so that trying all servers takes well under the session timeout even if none responds.
-    private TimeSpan ServerTimeout => Limit(_session.Timeout / (3 * Servers.Count), MinServerTimeout);
-
-    private bool HasSession => _session.State is SessionState.Connected or SessionState.Suspended;
-
-    // A client with a session never waits, because it could lose its locks.
-    private bool NeedsTurn => _hasFailedAfterTls && !HasSession;
-
-    private bool CanResumePass => _pass.IsPaused && !_turn.IsWaiting;
-
-    /// <summary>Starts trying the servers, pass after pass, until <see cref="Succeeded"/> is called.</summary>
-    public void Reconnect() => _retry.Start();
+    private TimeSpan ServerTimeout => Limit(_session.Timeout / (3 * Plan.Servers.Count), MinServerTimeout);
 
     public void RunTimers() => _timers.RunDue();
 
-    /// <summary>Starts or ends a pass, advances the current attempt, and checks its time limit.</summary>
+    /// <summary>Carries out the plan's next actions, advances the current attempt, and checks its time limit.</summary>
     /// <returns>A connection that is ready for the session handshake and now belongs to the caller, or null.</returns>
     public ServerConnection? Step(TimeSpan now)
     {
-        if (_pass.HasFailed)
-            EndFailedPass();
-        if (_retry.IsPassRequested && now >= _session.MayCloseOldAt)
-        {
-            _retry.PassStarted();
-            _pass.ServersLeft = Servers.Count;
-            Servers.BeginSearch();
-            TryNext(now);
-        }
-
-        if (CanResumePass)
-            TryNext(now);
         if (_lookup is { } lookup && now >= lookup.Deadline)
             EndLookup(lookup, "the DNS lookup timed out");
+        while (Plan.Next(now) is { } action)
+        {
+            Run(action, now);
+
+            // The retry pipeline may start the next pass at once, and deadlines are checked only between steps.
+            if (action is ConnectAction.FailPass)
+                break;
+        }
+
         if (Attempt is { Stage: ConnectionStage.Connecting } connecting && connecting.EndConnect(out _) is { } isConnected)
         {
             if (!isConnected)
@@ -116,138 +97,125 @@ internal sealed class Connector
         return null;
     }
 
+    /// <summary>Lets the plan check a connection after it was read, and runs the plan's probes.</summary>
+    /// <returns>Why the caller must drop an established connection, or null. An attempt to connect times out instead.</returns>
+    public string? Watch(ServerConnection? connection, bool awaitsResponse, TimeSpan now)
+    {
+        if (now >= Plan.Silence.DueAt)
+            _probes.Poll();
+        ConnectAction? action = Plan.Watch(connection, awaitsResponse, now);
+        if (Plan.HasProbes || !_probes.IsEmpty)
+            _probes.Keep([.. Plan.Probes]);
+        if (action is not ConnectAction.Drop drop)
+        {
+            Run(action, now);
+            return null;
+        }
+
+        connection!.TimeOut(now);
+        return connection.Stage == ConnectionStage.Established ? drop.Reason : null;
+    }
+
     /// <summary>Returns the time when <see cref="Step"/> must next run or a timer fires, capped at <paramref name="limit"/>.</summary>
     public TimeSpan NextDue(TimeSpan now, TimeSpan limit)
     {
-        if (_pass.HasFailed || CanResumePass)
-            return now;
-
-        TimeSpan next = Durations.Min(Durations.Min(limit, Silence.NextDue(now)), Attempt?.StageDeadline ?? _lookup?.Deadline);
-        if (_timers.NextDue is { } timer)
-            next = Durations.Min(next, _time.FromPauseClock(timer));
-        return _retry.IsPassRequested ? Durations.Min(next, _session.MayCloseOldAt) : next;
+        TimeSpan next = Durations.Min(Durations.Min(limit, Plan.NextDue(now)), Attempt?.StageDeadline ?? _lookup?.Deadline);
+        return _timers.NextDue is { } timer ? Durations.Min(next, _time.FromPauseClock(timer)) : next;
     }
 
     /// <summary>Stops trying servers, because the session is established.</summary>
     public void Succeeded(ServerConnection connection)
     {
         Renewal?.Connected(connection);
-        _pass.Candidates.Clear();
         _isOutageLogged = false;
-        _hasFailedAfterTls = false;
-        _turn.Release();
+        Plan.Succeeded();
         _retry.PassEnded(null);
     }
 
-    /// <summary>Records why a connection could not be used, and continues with the next address.</summary>
+    /// <summary>Records why a connection could not be used.</summary>
     public void Failed(ServerConnection connection, string reason, TimeSpan now)
     {
         // A timeout counts too, because a server may delay its rejection for longer than the client waits.
-        _hasFailedAfterTls |= Tls is not null && connection.Stage == ConnectionStage.Handshaking;
+        bool afterTls = Tls is not null && connection.Stage == ConnectionStage.Handshaking;
         ClientCertificate? suspect = now < connection.StageDeadline ? connection.Certificate : null;
         if (suspect is not null && Renewal!.IsUnproven(suspect))
         {
             // The server may have rejected the new certificate, so try it again with the one that worked before.
-            _pass.Candidates.Insert(0, (connection.EndPoint, connection.Host, Tls!.Certificate!.Accepted));
-        }
-        else
-        {
-            if (suspect is not null && connection is { Stage: ConnectionStage.Handshaking, Failure.Length: > 0 })
-                Failures.Advise(Renewal!.AdviceFor(suspect));
-            Failures.Add(connection.EndPoint.ToString(), reason);
+            Plan.AttemptFailed(afterTls, retry: new(connection.EndPoint, connection.Host) { Certificate = Tls!.Certificate!.Accepted });
+            return;
         }
 
-        TryNext(now);
-    }
-
-    /// <summary>Connects again, starting with the address of an earlier connection.</summary>
-    public void Redial(ServerConnection connection, TimeSpan now)
-    {
-        _pass.Candidates.Insert(0, (connection.EndPoint, connection.Host, null));
-        if (_retry.AwaitsResult)
-            TryNext(now);
-        else
-            Reconnect();
-    }
-
-    /// <summary>Makes this the next address to try.</summary>
-    public void Prefer(IPEndPoint endPoint, string host)
-    {
-        _pass.Candidates.RemoveAll(candidate => candidate.EndPoint.Equals(endPoint));
-        _pass.Candidates.Insert(0, (endPoint, host, null));
+        if (suspect is not null && connection is { Stage: ConnectionStage.Handshaking, Failure.Length: > 0 })
+            Failures.Advise(Renewal!.AdviceFor(suspect));
+        Failures.Add(connection.EndPoint.ToString(), reason);
+        Plan.AttemptFailed(afterTls);
     }
 
     /// <summary>Counts the current pass as failed, whatever its state. The retry pipeline decides when the next one starts.</summary>
-    /// <returns>False if the client is not trying to connect.</returns>
-    public bool TryAbandonPass(string reason)
+    public void AbandonPass(string reason)
     {
-        if (!_retry.IsRunning)
-            return false;
-
         TakeAttempt()?.Dispose();
         _lookup = null;
-        _pass.IsPaused = false;
-        _pass.Candidates.Clear();
         Failures.Add("client", reason);
-        _pass.HasFailed = _retry.AwaitsResult && !_retry.IsPassRequested;
-        return true;
+        Plan.AbandonPass();
     }
 
     public void Stop()
     {
-        _turn.Release();
+        Plan.Stop();
         TakeAttempt()?.Dispose();
         _retry.Stop();
         Renewal?.Stop();
         ReadWriteSearch.Stop();
-        Silence.Reset();
+        _probes.Keep([]);
     }
 
-    private void EndFailedPass()
+    private void Run(ConnectAction? action, TimeSpan now)
     {
-        _pass.HasFailed = false;
-        _turn.Release();
+        switch (action)
+        {
+            case ConnectAction.StartRetries:
+                _retry.Start();
+                break;
+            case ConnectAction.LookUp lookUp:
+                BeginLookup(lookUp.Server, now);
+                break;
+            case ConnectAction.Dial dial:
+                Dial(dial.Address, now);
+                break;
+            case ConnectAction.FailPass:
+                FailPass();
+                break;
+            case ConnectAction.RefreshAddresses:
+                foreach (ServerAddress server in Plan.Servers.Servers)
+                    _hosts.Refresh(server.Host, static _ => { });
+                break;
+        }
+    }
+
+    private void FailPass()
+    {
         _session.SearchFailed();
         string tried = Failures.Describe();
         if (!_isOutageLogged)
             _log.Unreachable(tried);
         _isOutageLogged = true;
+        Plan.PassEnded();
         _retry.PassEnded(new ConnectionUnavailableException(tried));
     }
 
-    private void TryNext(TimeSpan now)
+    private void Dial(Candidate address, TimeSpan now)
     {
-        _pass.IsPaused = _pass.HasAttemptsLeft && NeedsTurn && !_turn.TryTake();
-        if (_pass.IsPaused)
-            return;
-
-        // The next handshake would close the session that the client presumes lost, which releases that session's locks. Postpone
-        // connecting until the code that holds those locks has had time to stop.
-        if (now < _session.MayCloseOldAt)
+        if (address.Probe is { } probe && _probes.Take(probe) is { } open)
         {
-            _pass.Candidates.Clear();
-            _retry.RequestPass();
+            Attempt = open;
+            open.Enter(ConnectionStage.Connecting, now + ServerTimeout);
             return;
         }
 
-        while (_pass.Candidates is [var (endPoint, host, certificate), ..])
-        {
-            _pass.Candidates.RemoveAt(0);
-            var connection = new ServerConnection(endPoint, host, _options.MaxReplySize, now + ServerTimeout) { Certificate = certificate };
-            if (connection.BeginConnect())
-            {
-                Attempt = connection;
-                return;
-            }
-
-            Failures.Add(endPoint.ToString(), connection.Failure);
-            connection.Dispose();
-        }
-
-        if (_pass.ServersLeft-- > 0)
-            BeginLookup(Servers.Next(), now);
-        else
-            _pass.HasFailed = true;
+        Attempt = new(address.EndPoint, address.Host, _options.MaxReplySize, now + ServerTimeout) { Certificate = address.Certificate };
+        if (!Attempt.BeginConnect())
+            Abandon(Attempt, Attempt.Failure, now);
     }
 
     private void BeginLookup(ServerAddress server, TimeSpan now)
@@ -270,19 +238,15 @@ internal sealed class Connector
             return;
 
         _lookup = null;
-        IPAddress[] addresses = [.. _hosts.LastGood(lookup.Server.Host)];
-        Random.Shared.Shuffle(addresses);
-        foreach (IPAddress address in addresses)
-            _pass.Candidates.Add((new(address, lookup.Server.Port), lookup.Server.Host, null));
         if (failure is not null)
             Failures.Add(lookup.Server.ToString(), failure);
-        TryNext(_time.Clock.Now);
+        Plan.Resolved(lookup.Server);
     }
 
     // The TLS handshake has its own thread, because it reads certificate files and calls the application.
     private void BeginTls(ServerConnection connection, TlsSettings settings, TimeSpan now)
     {
-        bool hasSession = HasSession;
+        bool hasSession = Plan.HasSession;
         connection.Enter(ConnectionStage.Securing, now + HandshakeTimeout);
         if (!HelperThread.TryStart("coordination tls", Handshake, out string? noThread))
             Abandon(connection, "TLS: " + noThread, now);

@@ -11,7 +11,7 @@ namespace Coordination.Client;
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer or wait handle.")]
 internal sealed class ReconnectPipeline(
-    Action<ResiliencePipelineBuilder>? configure, TimeProvider timers, ConnectFailures failures, RequestInbox inbox, Lock ioLock)
+    Action<ResiliencePipelineBuilder>? configure, TimeProvider timers, ConnectFailures failures, RequestInbox inbox, Lock ioLock, Action passIsDue)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
@@ -20,24 +20,11 @@ internal sealed class ReconnectPipeline(
     private readonly ResiliencePipeline _pipeline = Build(configure, timers);
     private readonly CancellationTokenSource _stop = new();
     private TaskCompletionSource? _attempt;
-    private Task _run = Task.CompletedTask;
-    private bool _isPassRequested;
-
-    public bool IsRunning => !_run.IsCompleted;
-
-    public bool AwaitsResult => _attempt is not null;
-
-    public bool IsPassRequested => _isPassRequested;
 
     /// <summary>Starts the retry pipeline, which requests passes over the servers until the client is connected.</summary>
-    public void Start() => _run = RunAsync();
+    public void Start() => _ = RunAsync();
 
     public void Stop() => _stop.Cancel();
-
-    /// <summary>Requests another pass over the servers without counting it as a retry.</summary>
-    public void RequestPass() => _isPassRequested = true;
-
-    public void PassStarted() => _isPassRequested = false;
 
     /// <summary>Reports the result of a pass: an exception, or null if the client is connected. The pipeline continues inline.</summary>
     public void PassEnded(Exception? failure)
@@ -85,7 +72,7 @@ internal sealed class ReconnectPipeline(
         void Begin()
         {
             _attempt = attempt;
-            RequestPass();
+            passIsDue();
         }
     }
 

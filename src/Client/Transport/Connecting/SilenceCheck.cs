@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace Coordination.Client;
 
 /// <summary>
@@ -7,36 +5,36 @@ namespace Coordination.Client;
 /// That order rules out a break of the whole network, after which an old connection can take seconds to retransmit.
 /// </summary>
 /// <remarks>Waits are counted in polls, so that a pause of this process does not count against the server.</remarks>
-/// <param name="minGrace">The shortest time that the server gets for its last probe.</param>
-internal sealed class SilenceCheck(ServerConnection suspect, ServerList servers, HostAddresses hosts, bool isSecure, TimeSpan minGrace) : IDisposable
+/// <param name="limit">How long the server may be silent. Half of it has passed at <paramref name="startedAt"/>.</param>
+internal sealed class SilenceCheck(Candidate suspect, AddressOrder addresses, TimeSpan limit, TimeSpan startedAt)
 {
-    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-
     // A server that is only busy answers within these polls, and the other servers are then left alone.
     private const int PollsBeforeOthers = 2;
     private const int MaxPollsWithoutAnswer = 100;
     private const int MaxOthers = 8;
 
-    private readonly List<LivenessProbe> _own = [];
-    private readonly List<LivenessProbe> _others = [];
-    private LivenessProbe? _answered;
+    private readonly List<Probe> _own = [];
+    private readonly List<Probe> _others = [];
+    private Probe? _answered;
     private long _polls;
     private long? _roundTripPolls;
     private long _lastPoll = MaxPollsWithoutAnswer;
+
+    public IEnumerable<Probe> Probes => _own.Concat(_others);
 
     public bool IsAlive => _own.Exists(static probe => probe.HasReacted);
 
     /// <summary>Whether no server has answered, so that new probes are needed.</summary>
     public bool IsInconclusive => _answered is null && _polls > _lastPoll;
 
-    /// <summary>The server that answered, once the silent one has had its time. Check <see cref="IsAlive"/> first.</summary>
-    public LivenessProbe? Alternative => _polls > Math.Max(_lastPoll, 3 * (_roundTripPolls ?? 0)) ? _answered : null;
+    /// <summary>Whether the last poll was the first that needed the other servers' addresses.</summary>
+    public bool NeedsAddresses => _polls == PollsBeforeOthers + 1 && !IsAlive;
 
-    public void Poll(TimeSpan now)
+    /// <summary>Returns the server that answered, once the silent one has had its time.</summary>
+    public Candidate? Poll(TimeSpan now)
     {
         if (_polls == 0)
-            _own.Add(new(suspect.EndPoint, suspect.Host, isSecure, now));
-        _own.ForEach(static probe => probe.Poll());
+            _own.Add(new(suspect, ProbeKind.Liveness, now));
 
         // A distant server needs two round trips for a probe, however near the others are.
         if (_own[0].IsSent)
@@ -44,37 +42,25 @@ internal sealed class SilenceCheck(ServerConnection suspect, ServerList servers,
         if (_polls >= PollsBeforeOthers && _answered is null && !IsAlive)
             PollOthers(now);
         _polls++;
-    }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        foreach (LivenessProbe probe in _own.Concat(_others))
-            probe.Dispose();
+        bool hasHadItsTime = now >= startedAt + (limit / 2) && _polls > Math.Max(_lastPoll, 3 * (_roundTripPolls ?? 0));
+        return hasHadItsTime && !IsAlive ? _answered?.Address : null;
     }
 
     private void PollOthers(TimeSpan now)
     {
-        foreach (ServerAddress server in servers.Servers)
+        foreach (Candidate address in addresses.All())
         {
-            if (_polls == PollsBeforeOthers)
-                hosts.Refresh(server.Host, static _ => { });
-            foreach (IPEndPoint endPoint in hosts.LastGood(server.Host).Select(address => new IPEndPoint(address, server.Port)))
-            {
-                bool isProbed = endPoint.Equals(suspect.EndPoint) || _others.Exists(probe => probe.EndPoint.Equals(endPoint));
-
-                // The random position spreads the silent server's clients over the others.
-                if (!isProbed && _others.Count < MaxOthers)
-                    _others.Insert(Random.Shared.Next(_others.Count + 1), new(endPoint, server.Host, isSecure, now));
-            }
+            if (_others.Count < MaxOthers && !Probes.Any(probe => probe.Address.EndPoint.Equals(address.EndPoint)))
+                _others.Add(new(address, ProbeKind.Liveness, now));
         }
 
-        _others.ForEach(static probe => probe.Poll());
         _answered = _others.Find(static probe => probe.HasAnswered);
         if (_answered is null)
             return;
 
-        _own.Add(new(suspect.EndPoint, suspect.Host, isSecure, now));
-        _lastPoll = _polls + (Math.Max(minGrace.Ticks, 2 * (now - _answered.StartedAt).Ticks) / PollInterval.Ticks);
+        _own.Add(new(suspect, ProbeKind.Liveness, now));
+        TimeSpan grace = limit / 3;
+        _lastPoll = _polls + (Math.Max(grace.Ticks, 2 * (now - _answered.StartedAt).Ticks) / Probe.PollInterval.Ticks);
     }
 }

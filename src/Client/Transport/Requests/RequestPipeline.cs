@@ -158,7 +158,7 @@ internal sealed class RequestPipeline(
                 HandleEvent(header.Zxid, ref reader);
                 return ReplyOutcome.Handled;
             case MemberHeartbeats.Xid:
-                connection.HeartbeatTimeout = TimeSpan.FromMilliseconds(reader.ReadInt32());
+                connection.Heartbeat = MemberHeartbeat.Read(ref reader, now);
                 return ReplyOutcome.Handled;
             case WellKnownXid.Ping:
                 if (!_pending.TryTakePing(out TimeSpan sentAt))

@@ -10,9 +10,6 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClock clock, ClientMetrics metrics)
 {
-    /// <summary>The <see cref="Generation"/> of the original I/O thread.</summary>
-    public const int FirstGeneration = 0;
-
     // The maximum number of calls to complete inline. Passing a lock between two callers of one client completes four: a delete, two reads
     // and the previous holder's next create.
     private const int MaxInline = 4;

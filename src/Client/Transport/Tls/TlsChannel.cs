@@ -26,6 +26,9 @@ internal sealed class TlsChannel : IDisposable
     /// <summary>Whether input is buffered here, so that <see cref="Receive"/> has a result although the socket is not readable.</summary>
     public bool HoldsInput { get; private set; }
 
+    /// <summary>The ciphertext that has arrived since the handshake.</summary>
+    public long ReceivedBytes { get; private set; }
+
     /// <summary>Whether the last <see cref="Receive"/> took all the input that had arrived.</summary>
     public bool IsDrained => _isSocketDrained && !HoldsInput;
 
@@ -61,6 +64,7 @@ internal sealed class TlsChannel : IDisposable
             if (error != SocketError.Success || received == 0)
                 return 0;
 
+            ReceivedBytes += received;
             _isSocketDrained = received < _ciphertext.Length;
             _tls.Feed(_ciphertext.AsMemory(0, received));
         }

@@ -20,6 +20,9 @@ internal sealed class LeaderHeartbeat(
 
     public long NextTickAt { get; private set; } = heartbeats.IsEnabled ? context.Now : long.MaxValue;
 
+    /// <summary>Whether the last check found that a quorum had not responded within half the timeout.</summary>
+    public bool IsQuorumOverdue { get; private set; }
+
     /// <summary>Sends the heartbeats and returns true, if they are due.</summary>
     /// <param name="pingRound">The latest ping round. A reply to the heartbeat also counts as a reply to that round.</param>
     public bool SendIfDue(long pingRound)
@@ -56,22 +59,29 @@ internal sealed class LeaderHeartbeat(
     /// <summary>Checks whether the responsive voters form a quorum. Returns true once several consecutive checks have failed.</summary>
     public bool HasLostQuorum()
     {
-        QuorumTally tally = membership.NewTally();
-        IReadOnlyList<long> voters = election.Electorate.Voters;
-        for (int i = 0; i < voters.Count; i++)
-        {
-            if (!IsSilent(voters[i]))
-                tally.Add(voters[i]);
-        }
-
-        _failedChecks = tally.IsDecided ? 0 : _failedChecks + 1;
+        IsQuorumOverdue = !HasHeardFromQuorum(timeoutDivisor: 2);
+        _failedChecks = HasHeardFromQuorum(timeoutDivisor: 1) ? 0 : _failedChecks + 1;
         return _failedChecks >= ChecksWithoutQuorum;
     }
 
     /// <summary>Whether a voter that takes part in heartbeats is disconnected or has been silent for the whole timeout.</summary>
-    public bool IsSilent(long voter)
+    public bool IsSilent(long voter) => IsSilentFor(voter, heartbeats.TimeoutFor(voter));
+
+    private bool HasHeardFromQuorum(int timeoutDivisor)
     {
-        int timeout = heartbeats.TimeoutFor(voter);
+        QuorumTally tally = membership.NewTally();
+        IReadOnlyList<long> voters = election.Electorate.Voters;
+        for (int i = 0; i < voters.Count; i++)
+        {
+            if (!IsSilentFor(voters[i], heartbeats.TimeoutFor(voters[i]) / timeoutDivisor))
+                tally.Add(voters[i]);
+        }
+
+        return tally.IsDecided;
+    }
+
+    private bool IsSilentFor(long voter, int timeout)
+    {
         if (timeout == 0)
             return false;
         if (learners.Find(voter) is not { } learner)

@@ -16,12 +16,16 @@ internal sealed class LeaderWatch(long leader, int timeout)
 
     public int Timeout => timeout;
 
+    /// <summary>Whether the leader has been silent for half the timeout.</summary>
+    public bool IsOverdue { get; private set; }
+
     /// <summary>When <see cref="HasExpired"/> is to be called next.</summary>
     public long NextTickAt { get; private set; } = long.MaxValue;
 
     /// <summary>Restarts the timeout, because the leader has shown that it is alive.</summary>
     public void Restart(long now)
     {
+        IsOverdue = false;
         if (timeout > 0)
             (NextTickAt, _checksLeft) = (now + timeout - (Checks * Heartbeats.IntervalOf(timeout)), Checks);
     }
@@ -60,6 +64,7 @@ internal sealed class LeaderWatch(long leader, int timeout)
         if (now < NextTickAt)
             return false;
 
+        IsOverdue = true;
         NextTickAt = now + Heartbeats.IntervalOf(timeout);
         return _checksLeft-- == 0;
     }

@@ -38,6 +38,8 @@ internal abstract class LearnerRole : Role
 
     public override long NextTickAt => Math.Min(Peer.Admission.NextTickAt, Math.Min(_deadline, _watch.NextTickAt));
 
+    public override bool IsInContact => Stage > LearningStage.AwaitingEpoch && !_watch.IsOverdue;
+
     protected LearningStage Stage { get; private set; }
 
     /// <summary>The link to the leader or observer master, once connected.</summary>

@@ -14,6 +14,8 @@ internal abstract class Role(ZabPeer peer)
 
     public abstract long NextTickAt { get; }
 
+    public virtual bool IsInContact => false;
+
     protected ZabPeer Peer { get; } = peer;
 
     protected PeerContext Context => Peer.Context;

@@ -24,12 +24,16 @@ internal sealed class PolledTlsConnection(
 
     private readonly bool _isOverheadKnown = tls.SslProtocol == SslProtocols.Tls13;
     private bool _hasFailed;
+    private bool _hasPartialRecord;
 
     /// <inheritdoc/>
     public override ClientCertificate? Certificate => certificate;
 
     /// <inheritdoc/>
     public override bool IsSecure => true;
+
+    /// <inheritdoc/>
+    public override bool HasInput => base.HasInput || _hasPartialRecord;
 
     /// <inheritdoc/>
     public override bool TrySetLowWaterMark(int bytes) => _isOverheadKnown && base.TrySetLowWaterMark(bytes == 1 ? 1 : bytes + RecordOverhead);
@@ -103,10 +107,12 @@ internal sealed class PolledTlsConnection(
         try
         {
             tls.Feed(ciphertext);
+            _hasPartialRecord = !ciphertext.IsEmpty;
             while (!HasEnded && tls.CanDecrypt())
             {
                 int count = tls.Decrypt(GetReceiveSpace());
                 MarkReceived(count);
+                _hasPartialRecord = false;
                 HasEnded = count == 0;
             }
         }

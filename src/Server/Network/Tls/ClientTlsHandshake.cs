@@ -28,7 +28,7 @@ internal sealed class ClientTlsHandshake(
         using TimeLimit limit = new(options.DetectionTimeout, time, stopping);
         int first;
         using (waitingSlots.Take(Evict))
-            first = await PeekAsync(socket, limit.Token);
+            first = await PeekAfterProbeAsync(socket, limit.Token);
         return first == ClientHelloStream.HandshakeRecord
             ? await AcceptAsync(socket, remote, stopping)
             : new SecuredStream(new NetworkStream(socket, ownsSocket: true));
@@ -57,6 +57,32 @@ internal sealed class ClientTlsHandshake(
             socket.Close(0);
             await tls.DisposeAsync();
             throw;
+        }
+    }
+
+    /// <summary>Answers a <see cref="ServingProbe"/> if the connection starts with one, and then waits for the next byte.</summary>
+    /// <inheritdoc cref="PeekAsync"/>
+    private async Task<int> PeekAfterProbeAsync(Socket socket, CancellationToken cancellationToken)
+    {
+        int first = await PeekAsync(socket, cancellationToken);
+        if (first != ServingProbe.Question[0])
+            return first;
+
+        await using NetworkStream stream = new(socket, ownsSocket: false);
+        var question = new byte[ServingProbe.Question.Length];
+        await stream.ReadExactlyAsync(question, cancellationToken);
+        if (!question.AsSpan().SequenceEqual(ServingProbe.Question))
+            throw new IOException("the client sent neither a TLS handshake nor a request");
+
+        try
+        {
+            await stream.WriteAsync((byte[])[await events.AnswerProbeAsync().WaitAsync(cancellationToken)], cancellationToken);
+            return await PeekAsync(socket, cancellationToken);
+        }
+        catch (Exception e) when (e is IOException or SocketException or InvalidOperationException)
+        {
+            // A client closes the probes that it no longer needs, and a server that has stopped cannot answer. Neither is worth a warning.
+            return -1;
         }
     }
 
@@ -118,7 +144,7 @@ internal sealed class ClientTlsHandshake(
         try
         {
             // Wait for the client's first record before entering the queue, so that silent sockets cannot delay other clients.
-            if (!await network.ReadAheadAsync(wait.Token))
+            if (await PeekAfterProbeAsync(network.Socket, wait.Token) < 0 || !await network.ReadAheadAsync(wait.Token))
                 return false;
 
             using HandshakeSlots.Ticket ticket = slots.Enter(() => network.Socket.Close(0));

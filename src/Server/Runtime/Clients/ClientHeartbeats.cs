@@ -4,12 +4,26 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
 
-/// <summary>Sends <see cref="MemberHeartbeats"/> to clients whose requests wait. Idle connections cost nothing.</summary>
+/// <summary>
+/// Tells clients whether this member can serve them. It sends <see cref="MemberHeartbeats"/> to clients whose requests wait, and answers
+/// each <see cref="ServingProbe"/>. Idle connections cost nothing.
+/// </summary>
 /// <param name="timeout">The heartbeat timeout in milliseconds, or 0 for no heartbeats.</param>
 internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int timeout)
 {
     private readonly HashSet<ConnectedClient> _waiting = [];
     private long _dueAt;
+    private long _contactAt;
+
+    public byte ProbeAnswer => IsInContact && replica.ServesClients ? ServingProbe.Serving : ServingProbe.NotServing;
+
+    private bool IsInContact => replica.Ensemble?.IsInContact ?? true;
+
+    public void BeginIteration()
+    {
+        if (IsInContact)
+            _contactAt = timer.Now;
+    }
 
     /// <summary>Call this after reading from a client.</summary>
     public void Observe(ConnectedClient client)
@@ -18,8 +32,9 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
         if (timeout == 0 || client is not { IsClosing: false, Link: { WantsHeartbeats: true, Session.IsLocal: false } })
             return;
 
-        if (!client.Link.KnowsHeartbeatTimeout)
-            Send(client.Link);
+        bool knowsContact = client.KnowsOfLostContact != IsInContact;
+        if (!client.Link.KnowsHeartbeatTimeout || !knowsContact)
+            Send(client);
         if (IsWaiting(client) && _waiting.Add(client) && _waiting.Count == 1)
             timer.CheckBy(_dueAt = timer.Now + Heartbeats.IntervalOf(timeout));
     }
@@ -33,7 +48,7 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
             foreach (ConnectedClient client in _waiting)
             {
                 if (client.Unread == 0)
-                    Send(client.Link);
+                    Send(client);
             }
         }
 
@@ -41,17 +56,22 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
             timer.CheckBy(_dueAt);
     }
 
-    /// <summary>Whether a request is unanswered, may be unread, or has arrived only in part.</summary>
-    private static bool IsWaiting(ConnectedClient client) =>
-        !client.IsClosing && (client.Link.Outstanding > 0 || client.IsStalled || !client.Connection.Received.IsEmpty);
+    /// <summary>A client that knows of a lost contact waits to learn that it is back.</summary>
+    private static bool IsWaiting(ConnectedClient client) => !client.IsClosing && (HasOpenRequest(client) || client.KnowsOfLostContact);
 
-    private void Send(ClientLink link)
+    /// <summary>Whether a request is unanswered, may be unread, or has arrived only in part.</summary>
+    private static bool HasOpenRequest(ConnectedClient client) => client.Link.Outstanding > 0 || client.IsStalled || client.Connection.HasInput;
+
+    private void Send(ConnectedClient client)
     {
+        ClientLink link = client.Link;
         link.KnowsHeartbeatTimeout = true;
+        client.KnowsOfLostContact = !IsInContact;
         int mark = link.Output.BeginFrame();
         var writer = new JuteWriter(link.Output);
         new ReplyHeader(MemberHeartbeats.Xid, -1, ErrorCode.Ok).Write(ref writer);
         writer.WriteInt32(timeout);
+        writer.WriteInt32(IsInContact ? 0 : (int)Math.Clamp(timer.Now - _contactAt, 1, int.MaxValue));
         writer.Flush();
         link.Output.EndFrame(mark);
         replica.Outbox.MarkDirty(link);

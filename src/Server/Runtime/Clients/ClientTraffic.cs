@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
 using Coordination.Server.Replication;
@@ -74,6 +75,9 @@ internal sealed class ClientTraffic
     /// <inheritdoc cref="ConnectionDeadlines.SessionlessCount"/>
     public int SessionlessCount => _deadlines.SessionlessCount;
 
+    /// <summary>The current answer to a <see cref="ServingProbe"/>.</summary>
+    public byte ProbeAnswer => _heartbeats.ProbeAnswer;
+
     public ClientMemory Memory => _connections.Usage;
 
     /// <inheritdoc cref="SlowReaderGuard.UnreadBytes"/>
@@ -97,6 +101,7 @@ internal sealed class ClientTraffic
     public void BeginIteration(long now, int bytesToLog)
     {
         _timer.Now = now;
+        _heartbeats.BeginIteration();
         _backpressure.BytesToLog = bytesToLog;
         _replies.BeginIteration();
         _replica.State.Watches!.ConnectionBytes = _connections.AdmittedBytes;
@@ -201,6 +206,7 @@ internal sealed class ClientTraffic
     /// <summary>Registers a connection with the replica once four bytes arrive. Returns false if it carries no session.</summary>
     private bool Attach(ConnectedClient client)
     {
+        AnswerProbe(client);
         if (!client.Connection.TryPeekWord(out int word))
             return true;
 
@@ -219,6 +225,18 @@ internal sealed class ClientTraffic
         client.IsAttached = true;
         _replica.Accept(client.Link, client.Connection.Certificate?.Subject);
         return true;
+    }
+
+    /// <summary>Answers one probe at the start of a connection. A second one is an invalid frame.</summary>
+    private void AnswerProbe(ConnectedClient client)
+    {
+        if (client.Connection.SentBytes > 0 || client.Connection.IsSending || !client.Connection.Received.StartsWith(ServingProbe.Question))
+            return;
+
+        client.Connection.Take(ServingProbe.Question.Length);
+        client.Link.Output.GetSpan(1)[0] = ProbeAnswer;
+        client.Link.Output.Advance(1);
+        Send(client);
     }
 
     /// <summary>

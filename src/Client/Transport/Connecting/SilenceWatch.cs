@@ -1,0 +1,141 @@
+namespace Coordination.Client;
+
+/// <summary>
+/// Decides when to leave a connection that shows no serving member. Halfway through the time limit, it starts to collect evidence that
+/// another connection would do better. It does no I/O, and never changes the session deadline.
+/// </summary>
+internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses)
+{
+    private static readonly TimeSpan FirstConnectLimit = TimeSpan.FromMilliseconds(500);
+
+    private IWatchedConnection? _connection;
+    private long _progress;
+    private bool _lacksQuorum;
+    private bool _wasFoundAlive;
+    private MemberHeartbeat _lastHeartbeat;
+    private TimeSpan _connectLimit = FirstConnectLimit;
+    private SilenceCheck? _check;
+    private TimeSpan? _checkAt;
+    private ServingSearch? _search;
+    private TimeSpan? _searchAt;
+    private bool _needsAddresses;
+
+    /// <summary>When to call <see cref="Poll"/>, or null if the client is not waiting for the server.</summary>
+    public TimeSpan? DueAt => _checkAt is { } check ? Durations.Min(check, _searchAt) : _searchAt;
+
+    /// <summary>When the connection last made progress.</summary>
+    public TimeSpan ProgressAt { get; private set; }
+
+    /// <summary>Whether the client knows another address than that of the connection.</summary>
+    public bool HasAlternatives { get; private set; }
+
+    public bool IsProbing => _check is not null || _search is not null;
+
+    public IEnumerable<Probe> Probes => (_check?.Probes ?? []).Concat(_search?.Probes ?? []);
+
+    private bool IsConnecting => _connection?.Stage is ConnectionStage.Connecting or ConnectionStage.Securing or ConnectionStage.Handshaking;
+
+    /// <summary>A server without heartbeats would accept an abandoned handshake when it wakes, and take the session back.</summary>
+    private bool MustFinishResume => _connection is { Stage: ConnectionStage.Handshaking } && session.Id != 0 && !_lastHeartbeat.IsKnown;
+
+    private TimeSpan Limit => IsConnecting ? _connectLimit : _lastHeartbeat.Timeout;
+
+    private Candidate Own => new(_connection!.EndPoint, _connection.Host);
+
+    /// <summary>Starts or stops the time limit.</summary>
+    /// <param name="isSuspect">Whether an attempt's address has led to a silent member during this outage.</param>
+    public void Observe(IWatchedConnection? connection, bool awaitsResponse, TimeSpan now, bool isSuspect = false)
+    {
+        MemberHeartbeat heartbeat = connection is { Stage: ConnectionStage.Established } ? connection.Heartbeat : default;
+        if (heartbeat.IsKnown)
+            (_lastHeartbeat, _connectLimit) = (heartbeat, heartbeat.Timeout > 3 * FirstConnectLimit ? heartbeat.Timeout / 3 : FirstConnectLimit);
+        Follow(connection, heartbeat.QuorumLostAt is not null, now);
+
+        bool awaitsMember = awaitsResponse && heartbeat.IsKnown;
+        bool awaitsAttempt = IsConnecting && !_wasFoundAlive && !MustFinishResume;
+        if (HasAlternatives && (awaitsMember || awaitsAttempt))
+            _checkAt ??= now + (Limit / 2);
+        else
+            StopCheck();
+
+        bool mayBeShared = IsConnecting && isSuspect;
+        if (_lastHeartbeat.AnswersProbes && (_lacksQuorum || awaitsMember || mayBeShared))
+            _searchAt ??= (heartbeat.QuorumLostAt ?? now) + (Limit / 2);
+        else
+            StopSearch();
+    }
+
+    /// <summary>Evaluates the probes. Returns where to go and why, once the client should leave the connection.</summary>
+    public (Candidate To, string Reason)? Poll(TimeSpan now)
+    {
+        if (now >= _checkAt && PollCheck(now) is { } responsive)
+            return Leave(responsive, "the server is silent, and another server responds", now);
+        if (now >= _searchAt && PollSearch(now) is { } serving)
+        {
+            string problem = _lacksQuorum ? "the server has lost its quorum" : "the connection is silent";
+            return Leave(serving, $"{problem}, and a new connection reaches a serving member", now);
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns true once each time that the other servers' addresses should be looked up again.</summary>
+    public bool TakeAddressRequest()
+    {
+        bool wasNeeded = _needsAddresses;
+        _needsAddresses = false;
+        return wasNeeded;
+    }
+
+    private void Follow(IWatchedConnection? connection, bool lacksQuorum, TimeSpan now)
+    {
+        bool isNew = connection != _connection;
+        if (isNew)
+        {
+            (_connection, _wasFoundAlive) = (connection, false);
+            HasAlternatives = connection is not null && addresses.HasOthersThan(connection.Host);
+        }
+        else if (connection is null || connection.Progress == _progress)
+        {
+            return;
+        }
+
+        // A member without a quorum still sends heartbeats, and at first it also answers pings and reads.
+        if (isNew || !(lacksQuorum && _lacksQuorum))
+            StopSearch();
+        StopCheck();
+        (_progress, ProgressAt, _lacksQuorum) = (connection?.Progress ?? 0, now, lacksQuorum);
+    }
+
+    private Candidate? PollCheck(TimeSpan now)
+    {
+        _check ??= new(Own, addresses, Limit, _checkAt!.Value);
+        _checkAt = now + Probe.PollInterval;
+        Candidate? responsive = _check.Poll(now);
+        _needsAddresses |= _check.NeedsAddresses;
+        if (_check.IsAlive || _check.IsInconclusive)
+            (_wasFoundAlive, _check, _checkAt) = (_check.IsAlive, null, now + (Limit / 2));
+        return responsive;
+    }
+
+    private Candidate? PollSearch(TimeSpan now)
+    {
+        _needsAddresses |= _search is null && _lacksQuorum;
+        _search ??= new(_lacksQuorum ? null : Own, addresses, Limit, now);
+        _searchAt = now + Probe.PollInterval;
+        return _search.Poll(now);
+    }
+
+    private (Candidate To, string Reason) Leave(Candidate to, string reason, TimeSpan now)
+    {
+        // Each skip doubles the limit, so that a nearby server that rejects the session cannot keep the client from a distant one.
+        if (IsConnecting)
+            _connectLimit *= 2;
+        Follow(null, lacksQuorum: false, now);
+        return (to, reason);
+    }
+
+    private void StopCheck() => (_check, _checkAt) = (null, null);
+
+    private void StopSearch() => (_search, _searchAt) = (null, null);
+}
