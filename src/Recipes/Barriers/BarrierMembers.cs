@@ -174,11 +174,14 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     public Task WithdrawAsync() => _withdrawal ??= WithdrawOnceAsync();
 
     /// <summary>
-    /// Withdraws after a timeout, so that no later participant counts this one. It stops waiting when the connection is lost or the
-    /// operation timeout elapses.
+    /// Withdraws after a timeout or a cancellation, so that no later participant counts this one. It stops waiting when the connection is
+    /// lost or the operation timeout elapses.
     /// </summary>
-    public async Task WithdrawWhileConnectedAsync(CancellationToken cancellationToken)
+    public async Task WithdrawWhileConnectedAsync()
     {
+        if (_joinedBy is null)
+            return;
+
         var disconnected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using IDisposable changes = context.Client.SessionChanges.Subscribe(change =>
         {
@@ -186,7 +189,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 disconnected.TrySetResult();
         });
         Task ended = Task.WhenAny(WithdrawAsync(), disconnected.Task);
-        await ended.WaitAsync(context.Client.OperationTimeout, context.Time, cancellationToken).ConfigureAwait(RetryRules.NoThrow);
+        await ended.WaitAsync(context.Client.OperationTimeout, context.Time, CancellationToken.None).ConfigureAwait(RetryRules.NoThrow);
     }
 
     private async Task WithdrawOnceAsync()

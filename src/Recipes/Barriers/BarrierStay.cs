@@ -20,8 +20,13 @@ internal sealed class BarrierStay(RecipeContext context, BarrierMembers members)
             if (together)
                 return;
 
-            await members.WithdrawWhileConnectedAsync(cancellationToken);
+            await members.WithdrawWhileConnectedAsync();
             throw new TimeoutException($"{TimeoutText.After(wait)} waiting for the other participants to leave the double barrier {path}.");
+        }
+        catch (OperationCanceledException)
+        {
+            await members.WithdrawWhileConnectedAsync();
+            throw;
         }
         finally
         {

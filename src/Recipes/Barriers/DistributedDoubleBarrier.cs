@@ -28,9 +28,14 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
             if (entered)
                 return new BarrierStay(context, members);
 
-            await members.WithdrawWhileConnectedAsync(cancellationToken);
+            await members.WithdrawWhileConnectedAsync();
             throw new TimeoutException(
                 Invariant($"{TimeoutText.After(wait)} waiting for {participants} participants to enter the double barrier {path}."));
+        }
+        catch (OperationCanceledException)
+        {
+            await members.WithdrawWhileConnectedAsync();
+            throw;
         }
         finally
         {

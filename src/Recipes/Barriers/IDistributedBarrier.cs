@@ -42,7 +42,7 @@ public interface IDistributedDoubleBarrier
     /// the participant's znode is deleted.
     /// </summary>
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
-    /// <param name="cancellationToken">A token to cancel the wait.</param>
+    /// <param name="cancellationToken">A token to cancel the wait. While connected, the call throws only after the znode is deleted.</param>
     /// <returns>A handle that you use to leave the barrier.</returns>
     /// <exception cref="TimeoutException">Too few participants arrived before the timeout elapsed.</exception>
     /// <exception cref="ConnectionUnavailableException">No server responded when the timeout elapsed.</exception>

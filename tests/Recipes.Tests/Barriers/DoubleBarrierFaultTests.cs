@@ -69,6 +69,45 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task A_cancellation_is_thrown_after_the_withdrawal_unless_the_connection_is_lost(bool leaves, bool disconnects)
+    {
+        FakeClient client = _fixture.NewClient();
+        using var cancel = new CancellationTokenSource();
+        var withdrawing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        IBarrierStay? stay = leaves ? await client.CreateDoubleBarrier(Path, 1).EnterAsync() : null;
+        client.Before = (step, _, _) => step == "children" && !cancel.IsCancellationRequested ? CancelAsync() : Task.CompletedTask;
+        client.BeforeGuaranteedDelete = () =>
+        {
+            withdrawing.TrySetResult();
+            return answered.Task;
+        };
+        Task waiting = stay?.LeaveAsync(null, cancel.Token).AsTask() ?? client.CreateDoubleBarrier(Path, 2).EnterAsync(null, cancel.Token).AsTask();
+        await withdrawing.Task.WaitAsync(Hang.Limit);
+        await Assert.ThrowsAsync<TimeoutException>(async () => await _fixture.NewClient().CreateDoubleBarrier(Path + "2", 2).EnterAsync(TimeSpan.Zero));
+        Assert.False(waiting.IsCompleted);
+
+        if (disconnects)
+            client.Flap();
+        else
+            answered.SetResult();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(Hang.Limit));
+        Assert.Equal(disconnects ? 1 : 0, (await RecipeFixture.ChildrenAsync(client, Path)).Count);
+        answered.TrySetResult();
+        await RecipeFixture.UntilChildrenAsync(client, Path, 0);
+
+        async Task CancelAsync()
+        {
+            await cancel.CancelAsync();
+            cancel.Token.ThrowIfCancellationRequested();
+        }
+    }
+
     /// <summary>A late participant may already be waiting for the next round, so waiting for it to leave would deadlock.</summary>
     [Fact]
     public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_the_caller_entered()
