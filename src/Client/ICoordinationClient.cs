@@ -9,8 +9,8 @@ namespace Coordination.Client;
 /// <remarks>
 /// <para>All members are thread-safe and do not block. While the client is disconnected, calls wait up to the operation timeout.</para>
 /// <para>When the connection is lost, the client resends in-flight reads. It resends a write that has an expected version if it can
-/// prove that the first attempt was not applied. Other in-flight writes, and a resent write that the server rejects, fail with
-/// <see cref="OutcomeUnknownException"/>. A write takes effect at most once. A session that is presumed lost is never resumed.</para>
+/// prove that neither the first attempt nor a later write was applied. Other in-flight writes, and a resent write that the server rejects,
+/// fail with <see cref="OutcomeUnknownException"/>. A write takes effect at most once. A session that is presumed lost is never resumed.</para>
 /// <para>A decorator should also forward the members that have a default implementation. The defaults are correct but slower.</para>
 /// </remarks>
 public interface ICoordinationClient : IAsyncDisposable, IDisposable

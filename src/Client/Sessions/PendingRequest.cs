@@ -58,6 +58,9 @@ internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRul
     public bool NeedsQuorum => Type is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete
         or OpCode.SetData or OpCode.SetAcl or OpCode.Multi or OpCode.Reconfig or OpCode.CloseSession;
 
+    /// <summary>Whether the request is a write that a caller made. Heartbeats need a quorum too, but change nothing.</summary>
+    public bool IsCallersWrite => NeedsQuorum && this is IAwaited;
+
     /// <summary>Whether the caller has stopped waiting for the response.</summary>
     public virtual bool IsAbandoned => false;
 

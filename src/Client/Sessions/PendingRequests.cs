@@ -19,6 +19,9 @@ internal sealed class PendingRequests
 
     public bool HasPings => _pings.Count > 0;
 
+    /// <summary>The zxid of the last ping response on this connection, or 0.</summary>
+    public long LastPingZxid { get; set; }
+
     public IEnumerable<PendingRequest> InFlight => _inFlight;
 
     public bool IsSingleRead => _inFlight.Count == 1 && !_inFlight.Peek().NeedsQuorum;
@@ -74,6 +77,7 @@ internal sealed class PendingRequests
         PendingRequest[] requests = _inFlight.ToArray();
         _inFlight.Clear();
         _pings.Clear();
+        LastPingZxid = 0;
         Syncs.Disconnected();
         return requests;
     }

@@ -114,6 +114,75 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
+    public async Task A_version_checked_write_that_is_the_first_request_and_never_arrived_is_sent_again()
+    {
+        ZnodePath path = NewPath();
+        await _other.CreateAsync(path, cancellationToken: Cancellation);
+        CutAtRequest(OpCode.SetData);
+
+        Assert.Equal(1, (await _client.SetAsync(path, default, 0, Cancellation)).Version);
+    }
+
+    [Fact]
+    public async Task A_version_checked_write_that_is_the_first_request_spares_a_recreated_znode()
+    {
+        ZnodePath path = NewPath();
+        await _other.CreateAsync(path, cancellationToken: Cancellation);
+        Task cut = CutAtReplyTo(OpCode.Delete);
+        _proxy.RefusesConnections = true;
+        Task deleting = _client.DeleteAsync(path, 0, cancellationToken: Cancellation).AsTask();
+
+        await cut.WaitAsync(Hang.Limit, Cancellation);
+        await _other.SyncAsync(path, Cancellation);
+        await _other.CreateAsync(path, cancellationToken: Cancellation);
+        _proxy.RefusesConnections = false;
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => deleting);
+        Assert.NotNull(await _client.ExistsAsync(path, Cancellation));
+    }
+
+    [Theory]
+    [InlineData("versioned set")]
+    [InlineData("canceled set")]
+    [InlineData("set")]
+    [InlineData("transaction")]
+    [InlineData("delete of the child")]
+    public async Task A_rejected_write_whose_response_is_lost_is_not_resent_after_a_later_write_was_applied(string later)
+    {
+        ZnodePath path = NewPath();
+        await _client.CreateAsync(path, cancellationToken: Cancellation);
+        await _client.CreateAsync(path / "child", cancellationToken: Cancellation);
+        using var cancel = new CancellationTokenSource();
+        var cut = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int replies = 0;
+        _proxy.RefusesConnections = true;
+        _proxy.Filter = frame => frame.Direction == FrameDirection.ToServer || cut.Task.IsCompleted || IsPingReply(frame) ? FrameVerdict.Forward
+            : ++replies == 2 && cut.TrySetResult() ? FrameVerdict.Cut : FrameVerdict.Drop;
+
+        // Only the later write makes the server accept the first one.
+        Task rejected = later == "delete of the child"
+            ? _client.DeleteAsync(path, 0, cancellationToken: Cancellation).AsTask()
+            : _client.SetAsync(path, "first"u8.ToArray(), 1, Cancellation).AsTask();
+        Task applied = later switch
+        {
+            "versioned set" or "canceled set" => _client.SetAsync(path, default, 0, cancel.Token).AsTask(),
+            "set" => _client.SetAsync(path, default, cancellationToken: Cancellation).AsTask(),
+            "transaction" => _client.BeginTransaction().Set(path, default).CommitAsync(Cancellation).AsTask(),
+            _ => _client.DeleteAsync(path / "child", 0, cancellationToken: Cancellation).AsTask(),
+        };
+        await cut.Task.WaitAsync(Hang.Limit, Cancellation);
+        if (later == "canceled set")
+            await cancel.CancelAsync();
+        _proxy.RefusesConnections = false;
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => rejected);
+        Assert.True(await Record.ExceptionAsync(() => applied) is OutcomeUnknownException or OperationCanceledException);
+        Assert.Equal(0, (await _client.ExistsAsync(path, Cancellation))?.DataLength);
+
+        static bool IsPingReply(in ProxiedFrame frame) => BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span) == WellKnownXid.Ping;
+    }
+
+    [Fact]
     public async Task A_recursive_delete_whose_response_is_lost_spares_a_recreated_subtree()
     {
         ZnodePath path = NewPath();

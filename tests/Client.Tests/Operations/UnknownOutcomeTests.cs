@@ -36,7 +36,8 @@ public sealed class UnknownOutcomeTests
         {
             await connecting;
             writing = client.SetAsync("/y", default, 3, Cancellation).AsTask();
-            await first.ReadRequestAsync();
+            await first.ReplyAsync(await first.ExpectAsync(OpCode.Exists), ErrorCode.NoNode);
+            await first.ExpectAsync(OpCode.SetData);
         }
 
         _clock.Advance(client.OperationTimeout);

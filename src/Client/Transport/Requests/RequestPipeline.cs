@@ -31,6 +31,7 @@ internal sealed class RequestPipeline(
     private readonly PendingRequests _pending = new();
     private readonly OperationSupport _support = new();
     private Queue<PendingRequest> _queued = new();
+    private StatRequest? _firstRead;
 
     public WatchRegistry Watches { get; } = new();
 
@@ -46,6 +47,9 @@ internal sealed class RequestPipeline(
     /// <summary>The time at which the oldest queued request fails if there is still no connection.</summary>
     public TimeSpan? FirstTimeout => _queued.TryPeek(out PendingRequest? first) ? first.SendDeadline : null;
 
+    /// <summary>A zxid that is lower than that of any write that the client sends from now on.</summary>
+    private long KnownZxid => Math.Max(session.Seen.LastZxid, _pending.LastPingZxid);
+
     public void Enqueue(PendingRequest request)
     {
         _pending.Syncs.Queued(request);
@@ -57,7 +61,7 @@ internal sealed class RequestPipeline(
     {
         while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryPeek(out PendingRequest? request))
         {
-            if (_pending.Syncs.Holds(request))
+            if (_pending.Syncs.Holds(request) || AwaitsFirstZxid(request, connection, now))
                 break;
 
             // Later calls wait for the verdict too, so that they keep their order.
@@ -74,7 +78,7 @@ internal sealed class RequestPipeline(
                 if (verdict == ResendVerdict.NotApplied)
                     Write(connection, request, now);
                 else
-                    FailUnsent(request, "It was not resent, because it could have taken effect twice.");
+                    FailUnsent(request, "It was not resent, because it could have taken effect twice or after a later write.");
             }
             catch (Exception e)
             {
@@ -143,7 +147,7 @@ internal sealed class RequestPipeline(
         connection.Output.EndFrame(mark);
         request.SessionId = session.Id;
         if (request.NeedsQuorum && request is IVersionedWrite write)
-            (write.SeenAtSend, write.Verdict) = ((publisher.HistoryResets, session.Seen.LastZxid), ResendVerdict.Unchecked);
+            (write.SeenAtSend, write.Verdict) = ((publisher.HistoryResets, KnownZxid), ResendVerdict.Unchecked);
         _pending.Add(request, now);
         session.Sent(request.NeedsQuorum, now);
     }
@@ -163,6 +167,7 @@ internal sealed class RequestPipeline(
             case WellKnownXid.Ping:
                 if (!_pending.TryTakePing(out TimeSpan sentAt))
                     return ReplyOutcome.Unexpected;
+                _pending.LastPingZxid = header.Zxid;
                 session.PingAnswered(sentAt, now);
                 return ReplyOutcome.Handled;
         }
@@ -193,11 +198,19 @@ internal sealed class RequestPipeline(
     public void Suspend(string reason)
     {
         var kept = new Queue<PendingRequest>();
-        foreach (PendingRequest request in _pending.Break())
+        PendingRequest[] interrupted = _pending.Break();
+
+        // A write is not resent if a later one may have been applied. ResendCheck can rule that out only among versioned writes.
+        int lastWrite = Array.FindLastIndex(interrupted, static request => request.IsCallersWrite);
+        int lastUncheckable = Array.FindLastIndex(
+            interrupted, request => request.IsCallersWrite && !(request is IVersionedWrite && MayResend(request)));
+        foreach ((int index, PendingRequest request) in interrupted.Index())
         {
             if (request.IsAbandoned)
                 continue;
-            if (request.DisconnectRule == DisconnectRule.Resend && request.TimesSent < options.MaxSendAttempts)
+
+            bool mayBeOvertaken = request.NeedsQuorum && index < (request is IVersionedWrite ? lastUncheckable : lastWrite);
+            if (MayResend(request) && !mayBeOvertaken)
                 kept.Enqueue(request);
             else
                 FailInterrupted(request, reason);
@@ -206,6 +219,7 @@ internal sealed class RequestPipeline(
         foreach (PendingRequest request in _queued)
             kept.Enqueue(request);
         _queued = kept;
+        _firstRead = null;
         Watches.Suspended();
     }
 
@@ -240,7 +254,24 @@ internal sealed class RequestPipeline(
         _queued.Clear();
     }
 
-    /// <summary>Returns whether an earlier attempt of the request may have had an effect, and starts to find out if necessary.</summary>
+    private bool MayResend(PendingRequest request) =>
+        request is { IsAbandoned: false, DisconnectRule: DisconnectRule.Resend } && request.TimesSent < options.MaxSendAttempts;
+
+    /// <summary>
+    /// Returns whether a versioned write must wait for a read, and sends that read. Without the zxid of an earlier response,
+    /// <see cref="ResendCheck"/> could not prove that a znode is older than the write.
+    /// </summary>
+    private bool AwaitsFirstZxid(PendingRequest request, ServerConnection connection, TimeSpan now)
+    {
+        if (KnownZxid > 0 || request is not IVersionedWrite write || request.TimesSent > 0 || !MayResend(request))
+            return false;
+
+        if (_firstRead is null)
+            Write(connection, _firstRead = new(write.ServerPath), now);
+        return _firstRead.Error is null;
+    }
+
+    /// <summary>Returns whether an earlier attempt of the request, or a later write, may have had an effect. Starts to find out if necessary.</summary>
     private ResendVerdict VerdictOn(PendingRequest request, ServerConnection connection, TimeSpan now)
     {
         if (request.TimesSent == 0 || request is not IVersionedWrite write)
@@ -258,12 +289,14 @@ internal sealed class RequestPipeline(
     private void CheckInterruptedWrites(ServerConnection connection, TimeSpan now)
     {
         QuorumCheckRequest barrier = new();
+        List<ResendCheck> round = [];
         Write(connection, barrier, now);
         foreach (PendingRequest request in _queued)
         {
             if (request.TimesSent > 0 && request is IVersionedWrite { Verdict: ResendVerdict.Unchecked } write)
             {
-                Write(connection, new ResendCheck(write, request.Type, barrier, publisher), now);
+                round.Add(new(write, request.Type, barrier, round, publisher));
+                Write(connection, round[^1], now);
                 write.Verdict = ResendVerdict.Checking;
             }
         }

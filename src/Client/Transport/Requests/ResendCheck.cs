@@ -9,6 +9,7 @@ internal enum ResendVerdict
 
     Checking,
 
+    /// <summary>Neither this write nor a later one was applied.</summary>
     NotApplied,
 
     MayBeApplied,
@@ -19,30 +20,49 @@ internal enum ResendVerdict
 /// effect, because a re-created znode repeats the versions of the old one.
 /// </summary>
 /// <param name="barrier">Sent before this read. Once a quorum has processed it, the earlier attempt is visible or can no longer apply.</param>
-internal sealed class ResendCheck(IVersionedWrite write, OpCode writeType, QuorumCheckRequest barrier, SessionPublisher publisher)
+/// <param name="round">The checks of all interrupted writes, in the order of their calls. The last one gives all verdicts.</param>
+internal sealed class ResendCheck(
+    IVersionedWrite write, OpCode writeType, QuorumCheckRequest barrier, List<ResendCheck> round, SessionPublisher publisher)
     : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
 {
-    /// <inheritdoc/>
-    public override void WriteBody(ref JuteWriter writer) => new ExistsRequest(write.ServerPath, Watch: false).Write(ref writer);
+    private readonly IVersionedWrite _write = write;
+    private bool _hadNoEffect;
 
     /// <inheritdoc/>
-    public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches) =>
-        write.Verdict = header.Error == ErrorCode.Ok && ProvesNoEffect(ExistsResponse.Read(ref reader).Stat)
-            ? ResendVerdict.NotApplied
-            : ResendVerdict.MayBeApplied;
+    public override void WriteBody(ref JuteWriter writer) => new ExistsRequest(_write.ServerPath, Watch: false).Write(ref writer);
 
     /// <inheritdoc/>
-    public override void Fail(RequestFailure failure, string detail) => write.Verdict = ResendVerdict.Unchecked;
+    public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
+    {
+        _hadNoEffect = header.Error == ErrorCode.Ok && ProvesNoEffect(ExistsResponse.Read(ref reader).Stat);
+        if (round[^1] != this)
+            return;
+
+        // The server may have rejected a write and applied a later one. A resend would then reverse their order.
+        int lastInDoubt = round.FindLastIndex(static check => !check._hadNoEffect);
+        for (int i = 0; i < round.Count; i++)
+            round[i]._write.Verdict = i > lastInDoubt ? ResendVerdict.NotApplied : ResendVerdict.MayBeApplied;
+    }
+
+    /// <inheritdoc/>
+    public override void Fail(RequestFailure failure, string detail)
+    {
+        if (round[^1] != this)
+            return;
+
+        foreach (ResendCheck check in round)
+            check._write.Verdict = ResendVerdict.Unchecked;
+    }
 
     private bool ProvesNoEffect(in ZnodeStat stat)
     {
         bool isCurrent = barrier.Answered is { IsCompletedSuccessfully: true, Result: QuorumCheckResult.Succeeded };
-        bool isSameHistory = write.SeenAtSend.History == publisher.HistoryResets;
-        bool isOlderThanAttempt = stat.Czxid <= write.SeenAtSend.Zxid;
+        bool isSameHistory = _write.SeenAtSend.History == publisher.HistoryResets;
+        bool isOlderThanAttempt = stat.Czxid <= _write.SeenAtSend.Zxid;
 
         // The version is lower if the write depends on an earlier one that was lost too. The subtraction allows for versions that wrap.
         int version = writeType == OpCode.SetAcl ? stat.Aversion : stat.Version;
-        bool hasPassedVersion = unchecked(version - write.ExpectedVersion) > 0;
+        bool hasPassedVersion = unchecked(version - _write.ExpectedVersion) > 0;
         return isCurrent && isSameHistory && isOlderThanAttempt && !hasPassedVersion;
     }
 }
