@@ -31,7 +31,7 @@ internal static partial class Log
     [LoggerMessage(30, LogLevel.Warning, "The servers were restored from a backup. Znodes may be missing or outdated. Fencing tokens keep increasing")]
     public static partial void HistoryRestored(this ILogger logger);
 
-    [LoggerMessage(31, LogLevel.Error, "The ensemble has a new identity, so its data was replaced or lost. Znodes may be missing, and fencing tokens may repeat")]
+    [LoggerMessage(31, LogLevel.Error, "The servers have started without data or have a new identity, so their data was lost. Znodes may be missing, and fencing tokens may repeat")]
     public static partial void IdentityChanged(this ILogger logger);
 
     [LoggerMessage(7, LogLevel.Error, "The server rejected the client's credentials, and the client is closed. Check the credentials")]

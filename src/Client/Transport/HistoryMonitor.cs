@@ -15,6 +15,10 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
     private (long Zxid, long Time)? _identity;
     private bool _isIdentityRead;
     private bool _isIdentityDue;
+    private long _lastSession;
+
+    // An earlier session on a standalone server, until a server has said whether it has erased that session.
+    private long _sessionToCheck;
 
     /// <summary>
     /// Sends the requests that detect lost or restored data, ahead of queued requests, so that even an idle client notices.
@@ -26,6 +30,13 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
         _seen.WasRefused = false;
         _isIdentityRead &= !isNewSession;
         _isIdentityDue = !_isIdentityRead;
+
+        bool wasStandalone = new Zxid(Math.Max(_seen.LastZxid, _seen.ToCompare)) is { Epoch: 0, Value: > 0 };
+        if (isNewSession && wasStandalone && _sessionToCheck == 0)
+            _sessionToCheck = _lastSession;
+        _lastSession = session.Id;
+        if (_sessionToCheck != 0)
+            requests.Write(connection, new IdentityRequest(ErasedSessions.PathOf(_sessionToCheck), SessionChecked), now);
     }
 
     /// <summary>
@@ -42,7 +53,7 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
             return;
 
         _isIdentityDue = false;
-        requests.Write(connection, new IdentityRequest(IdentityRead), now);
+        requests.Write(connection, new IdentityRequest(RestoredHistory.IdentityPath, IdentityRead), now);
     }
 
     /// <summary>Checks the zxid of a response on an established connection.</summary>
@@ -53,7 +64,7 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
         if (seen != 0 && !session.IsReadOnly && _seen.IsAheadOf(zxid))
         {
             log.HistoryReset(seen, zxid);
-            publisher.HistoryWasReset();
+            ReportReset();
         }
 
         if (_seen.Restore.NeedsResponse)
@@ -72,11 +83,25 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
 
         bool isReplaced = _identity is { } earlier && earlier != (known.Mzxid, known.Mtime);
         _identity = (known.Mzxid, known.Mtime);
-        if (isReplaced && !publisher.Session.HistoryWasReset)
-        {
-            log.IdentityChanged();
-            publisher.HistoryWasReset();
-        }
+        if (isReplaced)
+            ReportReplacement();
+    }
+
+    private void SessionChecked(ZnodeStat? stat)
+    {
+        // A real znode at that path has a czxid, and is no answer.
+        if (_sessionToCheck != 0 && stat is { Czxid: 0 })
+            ReportReplacement();
+        _sessionToCheck = 0;
+    }
+
+    private void ReportReplacement()
+    {
+        if (publisher.Session.HistoryWasReset)
+            return;
+
+        log.IdentityChanged();
+        ReportReset();
     }
 
     private void ReportRestore(bool wasRestored)
@@ -85,6 +110,12 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
             return;
 
         log.HistoryRestored();
+        ReportReset();
+    }
+
+    private void ReportReset()
+    {
+        _sessionToCheck = 0;
         publisher.HistoryWasReset();
     }
 }

@@ -15,6 +15,12 @@ internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
         if (path.Contains((byte)0))
             return ErrorCode.BadArguments;
 
+        if (state.EmptyStart is { } start && ErasedSessions.TryParse(path, out long sessionId) && start.HasErased(sessionId))
+        {
+            default(ZnodeStat).Write(ref reply);
+            return ErrorCode.Ok;
+        }
+
         if (SiblingListing.IsOptIn(path))
             caller.Watcher.WantsSiblings = true;
         if (Ascii.Equals(path, RejectedWatches.OptInPath))

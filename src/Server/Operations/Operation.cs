@@ -38,6 +38,9 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
     /// </summary>
     public IdentityView FormerIdentity { get; set; }
 
+    /// <summary>Null unless this is a standalone server that started without data.</summary>
+    public EmptyStart? EmptyStart { get; set; }
+
     /// <summary>The result of each operation in the most recently applied multi.</summary>
     public List<MultiResult> MultiResults { get; } = [];
 

@@ -45,6 +45,8 @@ internal sealed class Replica : IPeerEvents
             : new ZabPeer(membership.Options, membership.Start, new ZabOutbox(), this);
         LocalSessions? localTable = membership is not null && options.LocalSessions ? new LocalSessions(options.TickMilliseconds) : null;
         _applied = new AppliedState(options, state);
+        if (membership is null && state.LastZxid == Zxid.Zero)
+            _applied.State.EmptyStart = new();
         _context = new ReplicaContext(options, peer, new ReplicaStatistics(_applied, localTable, options));
         _serving = new ServingState(_context);
         _connections = new ConnectionTable(_context, _applied);

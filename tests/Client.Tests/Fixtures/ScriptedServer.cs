@@ -71,16 +71,20 @@ internal sealed class ScriptedServer : IAsyncDisposable
             return await ReadBytesAsync(BinaryPrimitives.ReadInt32BigEndian(head));
         }
 
-        /// <summary>Reads the next request, and responds to any pings before it.</summary>
+        /// <summary>Reads the next request, and responds to any pings and questions about an empty start before it.</summary>
         public async Task<(RequestHeader Header, byte[] Body)> ReadRequestAsync()
         {
             while (true)
             {
                 byte[] frame = await ReadFrameAsync();
                 RequestHeader header = Parse<RequestHeader>(frame);
-                if (header.Type != OpCode.Ping)
-                    return (header, frame[RequestHeader.Size..]);
-                await WriteAsync(new ReplyHeader(WellKnownXid.Ping, 0, ErrorCode.Ok));
+                byte[] body = frame[RequestHeader.Size..];
+                if (header.Type == OpCode.Ping)
+                    await ReplyAsync(WellKnownXid.Ping, ErrorCode.Ok, zxid: 0);
+                else if (header.Type == OpCode.Exists && body.AsSpan().IndexOf("/erased-sessions/"u8) >= 0)
+                    await ReplyAsync(header.Xid, ErrorCode.NoNode, zxid: 0);
+                else
+                    return (header, body);
             }
         }
 

@@ -30,7 +30,9 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     {
         if (context.Options.SessionIdsFollowClock)
             _ids.SkipPast(SessionIds.First(context.Options.ServerId, context.Time.WallMilliseconds) - 1);
-        return _ids.Next();
+        long id = _ids.Next();
+        applied.State.EmptyStart?.Assigned(id);
+        return id;
     }
 
     /// <summary>
