@@ -17,6 +17,7 @@ public sealed class CallRetryTests
         await using CoordinationClient client = ClientOf(server);
         Task<ZnodeStat?> writing = client.TrySetAsync("/x", default, 3, Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), ErrorCode.NoNode);
 
         for (int sending = 1; sending <= 3; sending++)
             await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.ThrottledOp);
