@@ -142,6 +142,27 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Theory]
+    [InlineData(OpCode.SetData)]
+    [InlineData(OpCode.Delete)]
+    public async Task A_busy_clients_version_checked_write_that_never_arrived_is_sent_again(OpCode type)
+    {
+        ZnodePath path = NewPath();
+        await _client.CreateAsync(path, cancellationToken: Cancellation);
+        int requests = 0;
+        _proxy.Filter = frame => frame.Direction == FrameDirection.ToClient || ++requests > 2 ? FrameVerdict.Forward
+            : requests == 1 ? FrameVerdict.Drop : FrameVerdict.Cut;
+
+        Task writing = type == OpCode.Delete
+            ? _client.DeleteAsync(path, 0, cancellationToken: Cancellation).AsTask()
+            : _client.SetAsync(path, default, 0, Cancellation).AsTask();
+        Task later = _client.CreateAsync(NewPath(), cancellationToken: Cancellation).AsTask();
+
+        await writing;
+        await Record.ExceptionAsync(() => later);
+        Assert.Equal(type == OpCode.Delete ? null : 1, (await _client.ExistsAsync(path, Cancellation))?.Version);
+    }
+
+    [Theory]
     [InlineData("versioned set")]
     [InlineData("canceled set")]
     [InlineData("set")]

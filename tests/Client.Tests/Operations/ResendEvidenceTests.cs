@@ -64,7 +64,7 @@ public sealed class ResendEvidenceTests : IAsyncDisposable
             await first.ExpectAsync(OpCode.SetData);
         }
 
-        ZnodeStat stat = new() { Czxid = 1, Version = 1 };
+        ZnodeStat stat = new() { Czxid = 1, Mzxid = 2, Version = 1 };
         using (ScriptedServer.Peer interrupted = await BeginCheckAsync(stat))
             await interrupted.ExpectAsync(OpCode.Exists);
         using ScriptedServer.Peer peer = await BeginCheckAsync(stat);

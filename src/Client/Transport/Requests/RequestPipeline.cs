@@ -200,7 +200,7 @@ internal sealed class RequestPipeline(
         var kept = new Queue<PendingRequest>();
         PendingRequest[] interrupted = _pending.Break();
 
-        // A write is not resent if a later one may have been applied. ResendCheck can rule that out only among versioned writes.
+        // A write is not resent if a later one may have been applied. ResendCheck can rule that out only for a versioned write.
         int lastWrite = Array.FindLastIndex(interrupted, static request => request.IsCallersWrite);
         int lastUncheckable = Array.FindLastIndex(
             interrupted, request => request.IsCallersWrite && !(request is IVersionedWrite && MayResend(request)));
@@ -209,8 +209,10 @@ internal sealed class RequestPipeline(
             if (request.IsAbandoned)
                 continue;
 
-            bool mayBeOvertaken = request.NeedsQuorum && index < (request is IVersionedWrite ? lastUncheckable : lastWrite);
-            if (MayResend(request) && !mayBeOvertaken)
+            if (request is IVersionedWrite write)
+                write.MayBeOvertaken = index < lastUncheckable;
+            bool isOutOfOrder = request is { NeedsQuorum: true } and not IVersionedWrite && index < lastWrite;
+            if (MayResend(request) && !isOutOfOrder)
                 kept.Enqueue(request);
             else
                 FailInterrupted(request, reason);

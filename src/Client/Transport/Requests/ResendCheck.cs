@@ -27,6 +27,7 @@ internal sealed class ResendCheck(
 {
     private readonly IVersionedWrite _write = write;
     private bool _hadNoEffect;
+    private bool _neverArrived;
 
     /// <inheritdoc/>
     public override void WriteBody(ref JuteWriter writer) => new ExistsRequest(_write.ServerPath, Watch: false).Write(ref writer);
@@ -34,14 +35,22 @@ internal sealed class ResendCheck(
     /// <inheritdoc/>
     public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
     {
-        _hadNoEffect = header.Error == ErrorCode.Ok && ProvesNoEffect(ExistsResponse.Read(ref reader).Stat);
+        ZnodeStat stat = header.Error == ErrorCode.Ok ? ExistsResponse.Read(ref reader).Stat : default;
+        _hadNoEffect = header.Error == ErrorCode.Ok && ProvesNoEffect(stat);
+        _neverArrived = _hadNoEffect && WouldHaveSucceeded(stat);
         if (round[^1] != this)
             return;
 
-        // The server may have rejected a write and applied a later one. A resend would then reverse their order.
+        // The server may have rejected a write and applied a later one. A resend would then reverse their order. That is impossible from
+        // the first write on that never arrived, because the later ones followed it on the same connection.
         int lastInDoubt = round.FindLastIndex(static check => !check._hadNoEffect);
-        for (int i = 0; i < round.Count; i++)
-            round[i]._write.Verdict = i > lastInDoubt ? ResendVerdict.NotApplied : ResendVerdict.MayBeApplied;
+        bool isRestLost = false;
+        foreach ((int index, ResendCheck check) in round.Index())
+        {
+            isRestLost |= check._neverArrived;
+            bool keepsOrder = isRestLost || (index > lastInDoubt && !check._write.MayBeOvertaken);
+            check._write.Verdict = check._hadNoEffect && keepsOrder ? ResendVerdict.NotApplied : ResendVerdict.MayBeApplied;
+        }
     }
 
     /// <inheritdoc/>
@@ -52,6 +61,18 @@ internal sealed class ResendCheck(
 
         foreach (ResendCheck check in round)
             check._write.Verdict = ResendVerdict.Unchecked;
+    }
+
+    /// <summary>Whether the znode has met the write's conditions ever since the attempt. A stat does not date a change of the ACL.</summary>
+    private bool WouldHaveSucceeded(in ZnodeStat stat)
+    {
+        bool hasKeptVersion = stat.Version == _write.ExpectedVersion && stat.Mzxid <= _write.SeenAtSend.Zxid;
+        return writeType switch
+        {
+            OpCode.SetData => hasKeptVersion && stat.Aversion == 0,
+            OpCode.Delete => hasKeptVersion && stat.NumChildren == 0 && stat.Pzxid <= _write.SeenAtSend.Zxid,
+            _ => false,
+        };
     }
 
     private bool ProvesNoEffect(in ZnodeStat stat)

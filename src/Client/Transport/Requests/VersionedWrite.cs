@@ -12,6 +12,9 @@ internal interface IVersionedWrite
     /// <summary>What the client had seen when it last sent the write: the number of history resets, and the latest zxid.</summary>
     (int History, long Zxid) SeenAtSend { get; set; }
 
+    /// <summary>Whether a later write was in flight that no check can rule out.</summary>
+    bool MayBeOvertaken { get; set; }
+
     ResendVerdict Verdict { get; set; }
 }
 
@@ -26,6 +29,8 @@ internal sealed class VersionedWrite<TRequest, TResponse>(OpCode type, TRequest 
     public int ExpectedVersion { get; } = version;
 
     public (int History, long Zxid) SeenAtSend { get; set; }
+
+    public bool MayBeOvertaken { get; set; }
 
     public ResendVerdict Verdict { get; set; }
 }
