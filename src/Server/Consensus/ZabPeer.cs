@@ -81,7 +81,7 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Whether this server still leads, but too few followers are connected to commit anything.</summary>
     public bool LeadsWithoutQuorum => _role is LeadingRole leading && !leading.HasQuorum;
 
-    /// <summary>Whether this member has heard from its leader, or as the leader from a quorum, within half the heartbeat timeout.</summary>
+    /// <summary>False in an election, and once the leader, or a leader's quorum, has been silent for half the heartbeat timeout.</summary>
     public bool IsInContact => _role.IsInContact;
 
     public LeaderStatistics? LeaderStatistics => (_role as LeadingRole)?.Statistics;

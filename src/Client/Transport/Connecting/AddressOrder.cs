@@ -30,10 +30,10 @@ internal sealed class AddressOrder(Func<string, IPAddress[]> resolved, Random ra
         return all;
     }
 
-    /// <summary>Whether the client knows more than the one address of this host.</summary>
-    public bool HasOthersThan(string host) => Servers.Count > 1 || resolved(host).Length > 1;
+    public bool HasSeveralAddresses(string host) => resolved(host).Length > 1;
 
-    public bool WasSilent(IPEndPoint endPoint) => _silent.Contains(endPoint);
+    /// <summary>Whether an address may lead to a member that was found silent. All addresses of a load balancer lead to the same members.</summary>
+    public bool IsSuspect(IPEndPoint endPoint) => Servers.Count == 1 ? _silent.Count > 0 : _silent.Contains(endPoint);
 
     public void MarkSilent(IPEndPoint endPoint) => _silent.Add(endPoint);
 
@@ -78,7 +78,7 @@ internal sealed class AddressOrder(Func<string, IPAddress[]> resolved, Random ra
         random.Shuffle(addresses);
         foreach (Candidate address in addresses)
         {
-            if (WasSilent(address.EndPoint))
+            if (_silent.Contains(address.EndPoint))
                 _last.Enqueue(address);
             else
                 _next.Add(address);

@@ -103,7 +103,7 @@ internal sealed class ConnectPlan
     public ConnectAction? Watch(IWatchedConnection? connection, bool awaitsResponse, TimeSpan now)
     {
         // An address that several members share can lead to the silent one again, unless a probe has already reached another.
-        bool isSuspect = Phase == ConnectPhase.Attempting && _attempt.Probe is null && _order.WasSilent(_attempt.EndPoint);
+        bool isSuspect = Phase == ConnectPhase.Attempting && _attempt.Probe is null && _order.IsSuspect(_attempt.EndPoint);
         Silence.Observe(connection, awaitsResponse, now, isSuspect);
         if (Silence.Poll(now) is not { } departure)
             return Silence.TakeAddressRequest() ? new ConnectAction.RefreshAddresses() : null;

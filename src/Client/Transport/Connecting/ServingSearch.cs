@@ -3,12 +3,12 @@ namespace Coordination.Client;
 /// <summary>
 /// Looks for a serving member on new connections, while the client's own connection is silent or its member has no quorum.
 /// </summary>
-/// <param name="silent">The address of a silent connection, or null if the member has reported that it has no quorum.</param>
+/// <param name="lacksQuorum">Whether the member has reported that it has no quorum. Otherwise the connection is silent.</param>
 /// <param name="limit">How long the connection may show no serving member. Half of it has passed at <paramref name="startedAt"/>.</param>
-internal sealed class ServingSearch(Candidate? silent, AddressOrder addresses, TimeSpan limit, TimeSpan startedAt)
+internal sealed class ServingSearch(Candidate own, bool lacksQuorum, AddressOrder addresses, TimeSpan limit, TimeSpan startedAt)
 {
-    // A single address may lead to any member, and some of its probes then reach the one that has failed.
-    private const int ProbesOfSingleAddress = 3;
+    // The address of a single server may lead to any member, and some of its probes then reach the one that has failed.
+    private const int ProbesOfSharedAddress = 3;
     private const int MaxProbes = 12;
 
     // The rounds grow apart, so that a long outage does not flood the members with connections.
@@ -49,11 +49,12 @@ internal sealed class ServingSearch(Candidate? silent, AddressOrder addresses, T
         {
             // After an election, the client's member needs a moment to join the leader and to tell the client.
             TimeSpan joinedBy = _waited + (limit / 3);
-            _found = (serving, silent is null ? joinedBy : _firstAnswer!.Value * RetransmissionFactor);
+            _found = (serving, lacksQuorum ? joinedBy : _firstAnswer!.Value * RetransmissionFactor);
             return;
         }
 
-        _probes.RemoveAll(static probe => probe.Result != ProbeResult.Pending);
+        // A closed probe stays listed, because an older member would log each further one as invalid input.
+        _probes.RemoveAll(static probe => probe.Result is ProbeResult.Alive or ProbeResult.Unreachable);
         if (_waited >= _nextRound)
             StartRound(now);
     }
@@ -61,16 +62,22 @@ internal sealed class ServingSearch(Candidate? silent, AddressOrder addresses, T
     private void StartRound(TimeSpan now)
     {
         _nextRound = _waited * RoundGrowth;
-        Candidate[] all = addresses.All();
-        Candidate[] targets = silent is { } own ? [own] : all;
+        Candidate[] targets = lacksQuorum ? addresses.All() : [own];
         foreach (Candidate target in targets)
-        {
-            bool isPending = _probes.Exists(probe => probe.Address.EndPoint.Equals(target.EndPoint));
-            int count = all.Length == 1 ? ProbesOfSingleAddress : isPending ? 0 : 1;
-            for (int i = 0; i < count; i++)
-                _probes.Add(new(target, ProbeKind.Serving, now));
-        }
-
+            _probes.AddRange(Enumerable.Range(0, ProbesOf(target)).Select(_ => new Probe(target, ProbeKind.Serving, now)));
         _probes.RemoveRange(0, Math.Max(0, _probes.Count - MaxProbes));
+    }
+
+    private int ProbesOf(Candidate target)
+    {
+        bool isOwn = target.EndPoint.Equals(own.EndPoint);
+        if (isOwn && addresses.Servers.Count == 1)
+            return ProbesOfSharedAddress;
+
+        // A member reports on the client's connection when it has a quorum again.
+        if (isOwn && lacksQuorum)
+            return 0;
+
+        return _probes.Exists(probe => probe.Address.EndPoint.Equals(target.EndPoint)) ? 0 : 1;
     }
 }

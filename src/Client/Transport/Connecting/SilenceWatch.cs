@@ -11,6 +11,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private IWatchedConnection? _connection;
     private long _progress;
     private bool _lacksQuorum;
+    private bool _hasSeveralAddresses;
     private bool _wasFoundAlive;
     private MemberHeartbeat _lastHeartbeat;
     private TimeSpan _connectLimit = FirstConnectLimit;
@@ -27,7 +28,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     public TimeSpan ProgressAt { get; private set; }
 
     /// <summary>Whether the client knows another address than that of the connection.</summary>
-    public bool HasAlternatives { get; private set; }
+    public bool HasAlternatives => _hasSeveralAddresses || addresses.Servers.Count > 1;
 
     public bool IsProbing => _check is not null || _search is not null;
 
@@ -43,12 +44,18 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private Candidate Own => new(_connection!.EndPoint, _connection.Host);
 
     /// <summary>Starts or stops the time limit.</summary>
-    /// <param name="isSuspect">Whether an attempt's address has led to a silent member during this outage.</param>
+    /// <param name="isSuspect">Whether an attempt's address may lead to a member that was found silent during this outage.</param>
     public void Observe(IWatchedConnection? connection, bool awaitsResponse, TimeSpan now, bool isSuspect = false)
     {
-        MemberHeartbeat heartbeat = connection is { Stage: ConnectionStage.Established } ? connection.Heartbeat : default;
+        MemberHeartbeat heartbeat = default;
+        if (connection is { Stage: ConnectionStage.Established })
+        {
+            heartbeat = connection.Heartbeat;
+            _connectLimit = heartbeat.Timeout > 3 * FirstConnectLimit ? heartbeat.Timeout / 3 : FirstConnectLimit;
+        }
+
         if (heartbeat.IsKnown)
-            (_lastHeartbeat, _connectLimit) = (heartbeat, heartbeat.Timeout > 3 * FirstConnectLimit ? heartbeat.Timeout / 3 : FirstConnectLimit);
+            _lastHeartbeat = heartbeat;
         Follow(connection, heartbeat.QuorumLostAt is not null, now);
 
         bool awaitsMember = awaitsResponse && heartbeat.IsKnown;
@@ -93,7 +100,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
         if (isNew)
         {
             (_connection, _wasFoundAlive) = (connection, false);
-            HasAlternatives = connection is not null && addresses.HasOthersThan(connection.Host);
+            _hasSeveralAddresses = connection is not null && addresses.HasSeveralAddresses(connection.Host);
         }
         else if (connection is null || connection.Progress == _progress)
         {
@@ -121,7 +128,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private Candidate? PollSearch(TimeSpan now)
     {
         _needsAddresses |= _search is null && _lacksQuorum;
-        _search ??= new(_lacksQuorum ? null : Own, addresses, Limit, now);
+        _search ??= new(Own, _lacksQuorum, addresses, Limit, now);
         _searchAt = now + Probe.PollInterval;
         return _search.Poll(now);
     }

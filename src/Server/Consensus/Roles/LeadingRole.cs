@@ -55,7 +55,7 @@ internal sealed class LeadingRole : Role
     public override long NextTickAt =>
         Math.Min(Math.Min(_phase.Deadline, _pings.NextTickAt), Math.Min(_heartbeat.NextTickAt, _transfer.Deadline));
 
-    public override bool IsInContact => _phase.IsEstablished && !_heartbeat.IsQuorumOverdue;
+    public override bool IsInContact => !_heartbeat.IsQuorumOverdue;
 
     public IReadOnlyList<LearnerProgress> Learners => _learners.All;
 

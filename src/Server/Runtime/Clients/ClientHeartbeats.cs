@@ -14,6 +14,7 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
     private readonly HashSet<ConnectedClient> _waiting = [];
     private long _dueAt;
     private long _contactAt;
+    private bool _hasReportedLoss;
 
     public byte ProbeAnswer => IsInContact && replica.ServesClients ? ServingProbe.Serving : ServingProbe.NotServing;
 
@@ -23,6 +24,20 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
     {
         if (IsInContact)
             _contactAt = timer.Now;
+    }
+
+    /// <summary>Reports a regained contact at once, because clients would otherwise leave for a member that serves already.</summary>
+    public void EndInputs()
+    {
+        if (!_hasReportedLoss || !IsInContact)
+            return;
+
+        _hasReportedLoss = false;
+        foreach (ConnectedClient client in _waiting)
+        {
+            if (client is { KnowsOfLostContact: true, IsClosing: false })
+                Send(client);
+        }
     }
 
     /// <summary>Call this after reading from a client.</summary>
@@ -67,6 +82,7 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
         ClientLink link = client.Link;
         link.KnowsHeartbeatTimeout = true;
         client.KnowsOfLostContact = !IsInContact;
+        _hasReportedLoss |= client.KnowsOfLostContact;
         int mark = link.Output.BeginFrame();
         var writer = new JuteWriter(link.Output);
         new ReplyHeader(MemberHeartbeats.Xid, -1, ErrorCode.Ok).Write(ref writer);

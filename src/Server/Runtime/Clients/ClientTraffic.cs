@@ -76,7 +76,7 @@ internal sealed class ClientTraffic
     public int SessionlessCount => _deadlines.SessionlessCount;
 
     /// <summary>The current answer to a <see cref="ServingProbe"/>.</summary>
-    public byte ProbeAnswer => _heartbeats.ProbeAnswer;
+    public byte ProbeAnswer => _backpressure.IsStopping ? ServingProbe.NotServing : _heartbeats.ProbeAnswer;
 
     public ClientMemory Memory => _connections.Usage;
 
@@ -158,6 +158,7 @@ internal sealed class ClientTraffic
             _largeReads.ServeSlice(ServeLargeRead);
         }
 
+        _heartbeats.EndInputs();
         _backpressure.RotateWriters();
         foreach (ClientConnection connection in _served)
             ReadLater(connection);
@@ -227,7 +228,7 @@ internal sealed class ClientTraffic
         return true;
     }
 
-    /// <summary>Answers one probe at the start of a connection. A second one is an invalid frame.</summary>
+    /// <summary>Answers a probe, unless this connection has had an answer from the event loop.</summary>
     private void AnswerProbe(ConnectedClient client)
     {
         if (client.Connection.SentBytes > 0 || client.Connection.IsSending || !client.Connection.Received.StartsWith(ServingProbe.Question))

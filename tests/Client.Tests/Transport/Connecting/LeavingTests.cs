@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Coordination.Client.Tests;
 
 /// <summary>Tests in virtual time that clients leave a failed member in time, and never leave a healthy one.</summary>
@@ -74,6 +76,35 @@ public sealed class LeavingTests
     }
 
     [Fact]
+    public void Clients_of_a_load_balancer_with_two_addresses_leave_a_silent_member_in_time()
+    {
+        VirtualNetwork network = new(seed: 1, hasOneAddress: true) { Addresses = [IPAddress.Loopback, IPAddress.IPv6Loopback] };
+        network.AddClients(Clients);
+        network.Run(0.5);
+        VirtualClient[] affected = [.. network.ClientsOf(network.Members[0])];
+
+        network.Members[0].IsFrozen = true;
+        network.Run(8);
+
+        AssertOnlyTheseLeft(network, affected, Target);
+    }
+
+    [Fact]
+    public void A_client_leaves_a_silent_member_for_one_that_it_learned_of_after_connecting()
+    {
+        VirtualNetwork network = new(seed: 1);
+        network.AddClients(1);
+        network.Clients[0].UseServers(1);
+        network.Run(0.5);
+        network.Clients[0].UseServers(1, 2, 3);
+
+        network.Members[0].IsFrozen = true;
+        network.Run(8);
+
+        AssertOnlyTheseLeft(network, network.Clients, Target);
+    }
+
+    [Fact]
     public void Clients_with_one_address_skip_the_silent_member_again_after_a_rejected_attempt()
     {
         VirtualNetwork network = Connect(hasOneAddress: true);
@@ -117,7 +148,7 @@ public sealed class LeavingTests
         Array.ForEach(network.Members, member => member.SetQuorumLostAt(network.Now));
         network.Run(isLong ? 7 : 0.3);
         Array.ForEach(network.Members[1..], static member => member.SetQuorumLostAt(null));
-        network.Run(0.2);
+        network.Run(0.45);
         network.Members[0].SetQuorumLostAt(null);
 
         AssertAllStay(network, maxProbes: isLong ? 40 : 0);

@@ -21,7 +21,7 @@ internal sealed class VirtualClient
     public VirtualClient(VirtualNetwork network)
     {
         (_network, _servedAt) = (network, network.Now);
-        _plan = new(_session, new(network.Options, static () => { }), static host => [IPAddress.Parse(host)], network.Random)
+        _plan = new(_session, new(network.Options, static () => { }), _ => network.Addresses, network.Random)
         {
             Servers = ServerList.Parse(network.Options.ConnectionString!, network.Random),
         };
@@ -40,6 +40,9 @@ internal sealed class VirtualClient
 
     /// <summary>Makes the current connection deliver nothing until then.</summary>
     public void StallUntil(TimeSpan time) => _link!.NextAt = time;
+
+    /// <summary>Replaces the server list, as <c>FollowEnsemble</c> does.</summary>
+    public void UseServers(params int[] ports) => _plan.Servers.Replace([.. ports.Select(static port => new ServerAddress("host", port))], _network.Random);
 
     public void ResetWait() => (LongestWait, _servedAt) = (default, _network.Now);
 

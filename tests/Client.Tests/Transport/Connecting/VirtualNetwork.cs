@@ -46,8 +46,11 @@ internal sealed class VirtualNetwork(int seed, bool hasOneAddress = false)
     /// <summary>A connection string that no other test uses, because the clients of one process take turns by it.</summary>
     public CoordinationOptions Options { get; } = new()
     {
-        ConnectionString = (hasOneAddress ? "10.0.0.1:1" : "10.0.0.1:1,10.0.0.1:2,10.0.0.1:3") + $"/{Guid.NewGuid():N}",
+        ConnectionString = (hasOneAddress ? "host:1" : "host:1,host:2,host:3") + $"/{Guid.NewGuid():N}",
     };
+
+    /// <summary>The addresses of the host.</summary>
+    public IPAddress[] Addresses { get; set; } = [IPAddress.Loopback];
 
     public TimeSpan Now { get; private set; } = TimeSpan.FromHours(1);
 
