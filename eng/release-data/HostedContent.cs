@@ -1,6 +1,5 @@
 using Coordination.Client;
 using Coordination.Recipes;
-using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
@@ -54,25 +53,6 @@ internal static class HostedContent
         await jobs.PauseAsync("cleanup");
         await (await ConfigurationRollout.BeginAsync(client, new CoordinationConfigurationSource { Root = "/settings" })).WaitAsync(Hang.Limit);
         return host;
-    }
-
-    /// <summary>Records a fallback file with a changed key and an added key, from which no options were created.</summary>
-    public static async Task WriteUncheckedFallbackAsync(string file)
-    {
-        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var client = CoordinationClient.Create(server.ConnectionString);
-        var writer = new ConfigurationWriter(client, "/config");
-        await writer.SetAsync("Prices:Vat", "19");
-
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
-        builder.AddCoordination(server.ConnectionString).AddConfiguration("/config", source => source.FallbackFile = file);
-        using IHost host = builder.Build();
-        await host.StartAsync();
-
-        await writer.SetAsync("Prices:Vat", "500");
-        await writer.SetAsync("Prices:Currency", "EUR");
-        await WaitAsync(async () => File.Exists(file) && (await File.ReadAllTextAsync(file)).Contains("EUR", StringComparison.Ordinal));
-        await host.StopAsync();
     }
 
     private static async Task WaitAsync(Func<Task<bool>> condition)

@@ -22,7 +22,6 @@ await fixtures.WriteRepairAsync();
 await new ToolFiles(Path.Combine(output, "init")).WriteEnsembleAsync();
 await new ToolFiles(Path.Combine(output, "secured")).WriteApplicationsAsync();
 await new ToolFiles(Path.Combine(output, "replacement")).WriteReplacementAsync();
-await HostedContent.WriteUncheckedFallbackAsync(Path.Combine(output, "fallback-previous.json"));
 
 // The tool hides its keys from Git, but the tests need them.
 foreach (string file in Directory.GetFiles(output, ".gitignore", SearchOption.AllDirectories))

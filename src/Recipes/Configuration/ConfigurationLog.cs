@@ -81,6 +81,9 @@ internal sealed partial class ConfigurationLog(string root = "")
     [LoggerMessage(3212, LogLevel.Warning, "The setup of {Options} failed once and then succeeded. The current values apply.")]
     public static partial void LogSetupRetried(ILogger logger, string options, Exception? exception);
 
+    [LoggerMessage(3213, LogLevel.Warning, "The setup of {Options} failed with the current values. Retrying in the background.")]
+    public static partial void LogSetupFailed(ILogger logger, string options, Exception? exception);
+
     private static bool IsNew(ConcurrentDictionary<string, string> logged, string text, int capacity)
     {
         if (logged.Count > capacity)

@@ -33,9 +33,6 @@ internal sealed record ConfigurationState
     /// <summary>Why the values in effect may differ from the server's.</summary>
     public Exception? Failure { get; init; }
 
-    /// <summary>The <see cref="ValueHistory.Proven"/> values that were last written to the fallback file.</summary>
-    public ConfigurationValues? SavedProven { get; init; }
-
     /// <summary>Whether the values have changed since the first load returned.</summary>
     public bool HasChanged { get; init; }
 

@@ -7,8 +7,8 @@ namespace Coordination.Recipes;
 /// <summary>The setup and validation code of an options type, for callers that do not know the type.</summary>
 internal interface IOptionsSetup
 {
-    /// <summary>The factory that the application would have without this library.</summary>
-    object Inner { get; }
+    /// <summary>The factory that the application would have without this library, reading the values that the guard has chosen.</summary>
+    object ForStartup { get; }
 
     /// <summary>The validation messages that are constant, and therefore cannot contain a configuration value.</summary>
     IEnumerable<string> FixedMessages { get; }
@@ -25,10 +25,12 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
     IEnumerable<IConfigureOptions<TOptions>> setups,
     IEnumerable<IPostConfigureOptions<TOptions>> postConfigures,
     IEnumerable<IValidateOptions<TOptions>> validations,
-    OptionsGuards guards) : IOptionsFactory<TOptions>, IOptionsSetup
+    OptionsGuards guards) : IOptionsFactory<TOptions>, IOptionsSetup, IPostConfigureOptions<TOptions>
     where TOptions : class
 {
     public object Inner { get; protected init; } = new OptionsFactory<TOptions>(guards.Internals.WithStandardFactories(setups), postConfigures, validations);
+
+    public object ForStartup => Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([], [this], validations) : Inner;
 
     public IEnumerable<string> FixedMessages => validations.OfType<ValidateOptions<TOptions>>().Select(static rule => rule.FailureMessage);
 
@@ -37,6 +39,13 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
     public bool ValidatesAnnotations(string name) => guards.Internals.ValidatesAnnotations(typeof(TOptions), name, validations);
 
     public object CreateUnguarded(string name) => ((IOptionsFactory<TOptions>)Inner).Create(name);
+
+    /// <summary>Runs all setup steps for <see cref="ForStartup"/>.</summary>
+    public void PostConfigure(string? name, TOptions options)
+    {
+        using var scope = new SnapshotScope(guards.Of(typeof(TOptions), name ?? Options.DefaultName).EarlierValuesInUse);
+        new Filler(options, setups, postConfigures).Create(name!);
+    }
 
     public virtual TOptions Create(string name)
     {
@@ -52,8 +61,14 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
             return (TOptions)guards.Of(typeof(TOptions), name ?? Options.DefaultName).Resolve(this, attempt);
         if (attempt.Error is not null)
             ExceptionDispatchInfo.Throw(attempt.Error);
-        if (DotNetInternals.IsStartupList(typeof(TOptions)))
-            guards.Starting?.Invoke(DotNetInternals.GuardsOf(attempt.Options!, guards));
+        if (DotNetInternals.IsStartupList(typeof(TOptions)) && guards.Configuration is not null)
+            guards.OnStarting(DotNetInternals.GuardsOf(attempt.Options!, guards));
         return (TOptions)attempt.Options!;
+    }
+
+    private sealed class Filler(TOptions options, IEnumerable<IConfigureOptions<TOptions>> first, IEnumerable<IPostConfigureOptions<TOptions>> last)
+        : OptionsFactory<TOptions>(first, last)
+    {
+        protected override TOptions CreateInstance(string name) => options;
     }
 }

@@ -173,7 +173,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         _ = _worker.RunAsync();
     }
 
-    /// <summary>Replaces values that the application rejected at startup with the fallback file's, unless they have changed since.</summary>
+    /// <summary>Discards the values of an optional source that live options rejected at startup, unless they have changed since.</summary>
     /// <param name="rejection">The reason for the rollout report. It must not contain a configuration value.</param>
     public void RejectFirstLoad(ConfigurationValues rejected, Exception reason, string rejection)
     {
@@ -182,10 +182,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             if (Values != rejected)
                 return;
 
-            // Options that have not been read yet may need a key that the file lacks.
-            History.RecordApplied(rejected, zxid: null);
             _progress.Reject(rejection);
-            MoveTo(State.FallingBack(FileValues, reason), notify: true);
+            MoveTo(State.FallingBack(file: null, reason), notify: true);
             AnnounceStartWithout(reason);
         }
 
@@ -210,8 +208,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     private void Start()
     {
-        Dictionary<string, string?> proven = [];
-        FileValues = Fallback?.TryRead(out proven) is { } file ? ConfigurationValues.From(file) : null;
+        FileValues = Fallback?.TryRead() is { } file ? ConfigurationValues.From(file) : null;
         Exception? unanswered = AskServer();
 
         // A tool works with the values that it was told about.
@@ -222,8 +219,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             if (!IsLoaded)
                 StartWithout(unanswered ?? _state.Failure ?? new ObjectDisposedException(nameof(CoordinationClient)));
             MoveTo(State with { HasStarted = true });
-            if (Registration.UsesHostClient)
-                History.StartWith(FileValues is null ? Values : ConfigurationValues.From(proven));
         }
 
         Review();
@@ -287,7 +282,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     {
         _keys.Touched.Clear();
         Log.Recovered();
-        History.RecordChange(changed);
+        if (_state.HasStarted && Registration.UsesHostClient)
+            History.RecordChange(changed);
         bool expectsRoot = !Source.Optional || Registration.Tool is not null;
         if (!IsLoaded && !_keys.HasRoot && expectsRoot)
             AnnounceStartWithout(new ZnodeNotFoundException(_root));
@@ -338,18 +334,18 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     {
         bool hasListenerFailed = verdict?.HasListenerFailed(this) ?? ListenerError is not null;
         bool isApproved = !hasListenerFailed && (verdict is null ? !Registration.UsesHostClient : verdict.Rejections.Length == 0);
-        History.RecordReads(Values, verdict?.Successes ?? [], isApproved);
+        History.RecordReads(Values, verdict?.Successes ?? []);
         if (isApproved && verdict is not null && !IsStale)
             History.RecordApplied(Values, _progress.Zxid);
 
-        bool awaitsStart = isApproved && verdict is { IsProvisional: true } && !_state.HasChanged
-            && FileValues?.KeysThatDiffer(Values).Any(key => History.Proven?.Differs(Values, key) == true) == true;
+        bool awaitsStart = isApproved && verdict is { IsProvisional: true };
         if (isApproved && !awaitsStart)
-            MoveTo(State.Approving() with { SavedProven = Values.Keys.IsEmpty ? _state.SavedProven : History.Proven });
+            MoveTo(State.Approving());
+        bool mayUseFile = awaitsStart && !_state.HasChanged && FileValues?.KeysThatDiffer(Values).Any() == true;
 
         // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
         string? rejection = verdict?.RejectionOf(this)?.Reason ?? (hasListenerFailed ? $"A change listener threw. {ConfigurationRejection.SeeLog}" : null);
-        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, isConfirmed: !awaitsStart);
+        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, isConfirmed: !mayUseFile);
         long? lastGood = report?.Rejection is null ? null : History.LastGoodZxid(verdict?.Rejections ?? []);
         string[] notChecked = History.NotChecked;
         _describe = () =>
@@ -363,10 +359,10 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>Puts a state into effect. The next run of the worker notifies the listeners.</summary>
     private void MoveTo(ConfigurationState next, bool notify = false)
     {
-        bool isInFile = next.Saved == _state.Saved && next.SavedProven == _state.SavedProven;
+        bool isInFile = next.Saved == _state.Saved;
         (_state, Values) = (next, next.Values);
         if (next.Saved is { } saved && !isInFile && Registration.Tool is null && Fallback is { } file)
-            _fallbackWriter.Save(file, FallbackFile.Combine(saved, next.SavedProven ?? saved));
+            _fallbackWriter.Save(file, saved);
         if (notify)
             _mustNotify = true;
     }

@@ -82,7 +82,8 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Gets or sets the path of a file that stores the last known values. The file is used when the values cannot be loaded at startup.
+    /// Gets or sets the path of a file that stores the last known values. The file is used when the values cannot be loaded at startup,
+    /// and by options that reject a stored value then.
     /// </summary>
     /// <remarks>
     /// Only the owner can read a new file, and an existing file keeps its mode. Several processes can share the file. An empty

@@ -9,20 +9,9 @@ namespace Coordination.Recipes;
 /// <param name="log">Receives file errors, which never stop the application.</param>
 internal sealed class FallbackFile(string path, ConfigurationLog log)
 {
-    /// <summary>The prefixes of the entries that undo a change from which no options have been created yet.</summary>
-    private const string Previous = ":previous:";
-    private const string Added = ":added:";
-
-    /// <summary>Returns the entries that store both the values and their <see cref="ValueHistory.Proven"/> predecessors.</summary>
-    public static ConfigurationValues Combine(ConfigurationValues values, ConfigurationValues proven) => values.KeysThatDiffer(proven)
-        .Aggregate(values, (all, key) => all.With((proven.Keys.TryGetValue(key, out string? old) ? Previous : Added) + key, old));
-
     /// <summary>Returns the stored values, or null if the file is missing, unreadable or has no values.</summary>
-    public Dictionary<string, string?>? TryRead() => TryRead(out _);
-
-    public Dictionary<string, string?>? TryRead(out Dictionary<string, string?> proven)
+    public Dictionary<string, string?>? TryRead()
     {
-        proven = new(StringComparer.OrdinalIgnoreCase);
         try
         {
             if (!File.Exists(path))
@@ -32,22 +21,11 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
             using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             using var document = JsonDocument.Parse(stream);
             var keys = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-            List<string> added = [];
-            foreach (JsonProperty property in document.RootElement.EnumerateObject())
-            {
-                (string name, string? value) = (property.Name, property.Value.GetString());
-                if (name.StartsWith(Added, StringComparison.Ordinal))
-                    added.Add(name[Added.Length..]);
-                else if (name.StartsWith(Previous, StringComparison.Ordinal))
-                    proven[name[Previous.Length..]] = value;
-                else
-                    proven.TryAdd(name, keys[name] = value);
-            }
+            foreach (JsonProperty property in document.RootElement.EnumerateObject().Where(static property => !IsEarlierValue(property.Name)))
+                keys[property.Name] = property.Value.GetString();
 
-            if (proven.Keys.Select(ConfigurationKeys.DepthViolation).FirstOrDefault(static violation => violation is not null) is { } tooDeep)
+            if (keys.Keys.Select(ConfigurationKeys.DepthViolation).FirstOrDefault(static violation => violation is not null) is { } tooDeep)
                 throw new JsonException(tooDeep);
-            foreach (string key in added)
-                proven.Remove(key);
             return keys.Count > 0 ? keys : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
@@ -85,6 +63,10 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
             return false;
         }
     }
+
+    /// <summary>Version 0.4.0 stored these entries beside the keys.</summary>
+    private static bool IsEarlierValue(string name) =>
+        name.StartsWith(":previous:", StringComparison.Ordinal) || name.StartsWith(":added:", StringComparison.Ordinal);
 
     private void WriteNew(string temporary, IReadOnlyDictionary<string, string?> keys)
     {

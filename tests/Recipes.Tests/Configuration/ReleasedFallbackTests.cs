@@ -1,33 +1,21 @@
 using Coordination.Testing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Opens <c>fallback-previous.json</c> in tests/Releases, which eng/release-data/HostedContent.cs wrote.</summary>
 public sealed class ReleasedFallbackTests : HostFixture
 {
-    public static MatrixTheoryData<string, bool> Releases => new(ReleasedFiles.Since("0.4.0"), [true, false]);
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task Previous_values_from_an_earlier_release_apply_only_if_the_newest_are_invalid(string release, bool acceptsNewest)
+    [Fact]
+    public async Task File_with_previous_values_opens_and_loses_them_at_the_next_save()
     {
-        File.Copy(ReleasedFiles.PathOf(release, "fallback-previous.json"), Fallback);
-        using IHost host = BuildHost(
-            builder => builder.Services.AddOptions<Prices>().BindConfiguration("Prices").Validate(options => acceptsNewest || options.Vat <= 100),
-            source => source.FallbackFile = Fallback);
+        File.Copy(ReleasedFiles.PathOf("0.4.0", "fallback-previous.json"), Fallback);
+        using IHost host = BuildHost(configure: source => source.FallbackFile = Fallback);
         await host.StartAsync();
+        Assert.Equal(["Prices:Currency=EUR", "Prices:Vat=500", "Prices=(null)", "applicationName=shop"], Dump(ConfigurationOf(host)));
 
-        Prices prices = Current<Prices>(host);
+        await WriteAsync("/config/Prices/Vat", "500");
 
-        Assert.Equal(acceptsNewest ? (500, "EUR") : (19, "none"), (prices.Vat, prices.Currency));
-    }
-
-    public sealed class Prices
-    {
-        public int Vat { get; set; }
-
-        public string Currency { get; set; } = "none";
+        await UntilAsync(() => Saved().Count == 1, "the server's values are saved");
+        Assert.Equal("""{"Prices:Vat":"500"}""", string.Concat((await File.ReadAllTextAsync(Fallback)).Where(static c => !char.IsWhiteSpace(c))));
     }
 }

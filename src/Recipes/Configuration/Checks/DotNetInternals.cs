@@ -54,6 +54,12 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
         .Where(static rule => rule.GetType().Name is "DataAnnotationValidateOptions`1" or "DataAnnotationValidateOptionsRegistration`1")
         .Any(rule => rule.GetType().GenericTypeArguments[0] == options && (rule.GetType().GetProperty("Name")?.GetValue(rule) as string ?? name) == name);
 
+    /// <summary>Returns the options type of each <c>ValidateOnStart</c> call that can depend on stored values. It creates no service.</summary>
+    public IEnumerable<Type> TypesValidatedOnStart() => registered
+        .Where(static service => !service.IsKeyedService && service.ServiceType.GenericTypeArguments is [var list] && IsStartupList(list))
+        .SelectMany(static step => step.ImplementationFactory?.Target?.GetType().GenericTypeArguments.SelectMany(static used => used.GenericTypeArguments).Take(1) ?? [])
+        .Where(CanReadStoredValues);
+
     /// <summary>Gives <c>ValidateOnStart</c> the standard factories. Version 11 runs asynchronous validators only with exactly that type.</summary>
     public IEnumerable<IConfigureOptions<TOptions>> WithStandardFactories<TOptions>(IEnumerable<IConfigureOptions<TOptions>> setups)
         where TOptions : class
@@ -67,5 +73,10 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
             : setups;
     }
 
-    public object? GetService(Type serviceType) => services.GetService(serviceType) is var service && service is IOptionsSetup setup ? setup.Inner : service;
+    public object? GetService(Type serviceType) => services.GetService(serviceType) is var service && service is IOptionsSetup setup ? setup.ForStartup : service;
+
+    /// <summary>Every host validates a placeholder for its metrics, the client's options and those of the recipes, which are rarely bound.</summary>
+    private bool CanReadStoredValues(Type options) => options.Assembly == typeof(LockOptions).Assembly
+        ? registered.Any(service => service.ServiceType is { Name: "IOptionsChangeTokenSource`1" } source && source.GenericTypeArguments.Contains(options))
+        : options.Name is not ("NoOpOptions" or nameof(Client.CoordinationOptions));
 }

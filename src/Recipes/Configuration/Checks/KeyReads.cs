@@ -34,6 +34,11 @@ internal sealed class KeyReads
 
     public bool Reach(string path) => Paths.Contains(path) || Roots.SelectMany(AncestorsOf).Contains(path, StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Returns the keys and listed children that these reads find in the earlier values, but not in the later ones.</summary>
+    public IEnumerable<string> Removed(ConfigurationValues earlier, ConfigurationValues later) => Paths
+        .Where(path => earlier.Keys.GetValueOrDefault(path) is not null && later.Keys.GetValueOrDefault(path) is null)
+        .Concat(Listed.SelectMany(path => earlier.ChildrenOf(path.Length == 0 ? null : path).Select(name => Combine(path, name))).Where(path => !later.Has(path)));
+
     /// <summary>Whether these reads have the same results in two sets of values.</summary>
     public bool Agree(ConfigurationValues x, ConfigurationValues y) => x == y || (!Paths.Any(path => x.Differs(y, path))
         && Listed.Select(static path => path.Length == 0 ? null : path)

@@ -40,6 +40,16 @@ internal sealed record OptionsAttempt(PinnedValues Values, KeyReads Reads, objec
     /// <summary>Whether this run read every section that another one did. Runs for different tenants can read different sections.</summary>
     public bool Covers(OptionsAttempt other) => Array.TrueForAll(other.Reads.Roots, Reads.Paths.Contains);
 
+    public bool UsesKeyRemovedIn(OptionsAttempt later) => Values.Any(own => Reads.Removed(own.Value, later.Values.Of(own.Key)).Any());
+
+    public PinnedValues WithoutKeysRemovedIn(OptionsAttempt later)
+    {
+        PinnedValues rest = [];
+        foreach ((SnapshotProvider provider, ConfigurationValues own) in Values)
+            rest[provider] = Reads.Removed(own, later.Values.Of(provider)).Aggregate(own, static (values, key) => values.Without(key));
+        return rest;
+    }
+
     public bool IsWorseThan(OptionsAttempt other) => other.Error is null && (Error is not null || Invalid.Except(other.Invalid).Any());
 }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
-/// <summary>Records how the application's own reads of one options instance end, and answers a failed one from the last good values.</summary>
+/// <summary>Records how the application's own reads of one options instance end, and answers a rejection from the last good values.</summary>
 /// <remarks>
 /// It keeps values and not objects, because setup code can depend on a request. It takes no lock, because that code can wait for a
 /// service that is reading these options.
@@ -30,6 +30,8 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
     public ICollection<OptionsAttempt> Successes => _good.Values;
 
+    public PinnedValues? EarlierValuesInUse => _failed.Values.FirstOrDefault(static failure => failure.Attempt.IsCurrent)?.InUse;
+
     /// <summary>Returns the object for the application, or throws what its setup code threw.</summary>
     /// <param name="attempt">The run with the current values.</param>
     /// <param name="kept">The last valid object of live options.</param>
@@ -44,20 +46,21 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
             return Accept(attempt);
 
         good ??= Successes.Where(other => other.Covers(attempt)).MaxBy(static other => other.Sequence);
-        OptionsAttempt? earlier = kept is not null && good is not null ? good with { Options = kept } : TryEarlierValues(setup, attempt, good);
 
-        // One timeout must not leave IOptions<T> with old values, or a monitor with a cached exception.
-        OptionsAttempt? baseline = earlier ?? (ChangeWorker.IsCurrentThread ? good : null);
-        bool retries = attempt.MayBeTransient && _failed.IsEmpty;
-        if (retries && baseline is not null && Run(setup) is var again && !again.IsWorseThan(baseline))
+        // One timeout after a change must not leave a monitor with a cached exception.
+        bool retries = attempt.MayBeTransient && (ChangeWorker.IsCurrentThread || !host.EarlierValues(good).All(attempt.AgreesWith));
+        if (retries && _failed.IsEmpty && Run(setup) is { Error: null } again && !again.IsWorseThan(good ?? again))
         {
             ConfigurationLog.LogSetupRetried(host.Logger, Label, attempt.Error);
             return Accept(again);
         }
 
+        OptionsAttempt? earlier = kept is not null && good is not null ? good with { Options = kept } : TryEarlierValues(setup, attempt, good);
         if (earlier is null)
-            return attempt.Error is null ? Accept(attempt) : Fail(setup, attempt, workedBefore: good is not null);
+            return attempt.Error is null ? Accept(attempt) : Fail(setup, attempt, good, retries);
 
+        if (good is null && _good.Count < OptionsGuards.Capacity)
+            _good.TryAdd(SlotOf(earlier), earlier with { Options = null, Findings = Inspect(earlier) });
         Record(new(attempt with { Options = null }, ReasonOf(setup, attempt, earlier), IsRejection: true, earlier.Values));
         return earlier.Options!;
     }
@@ -111,11 +114,10 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
     public bool WorksWith(PinnedValues values) => host.WithSetup(Type, setup => Run(setup, values).Error is null);
 
-    /// <summary>Checks options ahead of <c>ValidateOnStart</c>, which itself reports a failure that no earlier values avoid.</summary>
-    public void CheckOnStart(bool hasEarlierValues)
+    /// <summary>Checks options ahead of an asynchronous <c>ValidateOnStart</c>, which bypasses the guard and itself reports a failure.</summary>
+    public void CheckOnStart()
     {
-        ValidatesOnStart = true;
-        if (host.WithSetup(Type, setup => !(hasEarlierValues || setup.HasAsyncValidators) || IsLive || Resolve(setup, Run(setup)) is not null))
+        if (host.WithSetup(Type, setup => !setup.HasAsyncValidators || IsLive || Resolve(setup, Run(setup)) is not null))
             return;
 
         ValidatesOnStart = false;
@@ -142,15 +144,16 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
     private OptionsAttempt? TryEarlierValues(IOptionsSetup setup, OptionsAttempt attempt, OptionsAttempt? good)
     {
-        // These values have worked, so they are not the cause.
-        if (good is not null && good.AgreesWith(attempt.Values))
+        // Neither a timeout nor values that have worked show that a value is the cause.
+        if ((attempt.MayBeTransient && !IsLive) || good?.AgreesWith(attempt.Values) == true)
             return null;
 
         List<OptionsAttempt> failed = [attempt];
         foreach (PinnedValues values in host.EarlierValues(good).Where(values => !failed.Exists(known => known.AgreesWith(values))))
         {
             OptionsAttempt earlier = Run(setup, values);
-            if (attempt.IsWorseThan(earlier))
+            bool revivesKey = !IsLive && !ValidatesOnStart && failed.Exists(earlier.UsesKeyRemovedIn);
+            if (attempt.IsWorseThan(earlier) && !revivesKey)
                 return earlier;
 
             // A dependency is down, and each further run could wait for its timeout.
@@ -180,7 +183,7 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
             bool isDisproved = attempt.Covers(failure.Attempt) && failure.Attempt.AgreesWith(attempt.Values);
             if (IsLive || isDisproved || !failure.Attempt.IsCurrent)
                 isNew |= _failed.TryRemove(new(key, failure));
-            hasRecovered |= isDisproved && failure.Attempt.MayBeTransient;
+            hasRecovered |= isDisproved && (failure.Attempt.MayBeTransient || failure.InUse is not null);
         }
 
         // Refresh once for each change, because setup code that needs a request fails again in every refresh.
@@ -192,12 +195,15 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         return attempt.Options!;
     }
 
-    private object Fail(IOptionsSetup setup, OptionsAttempt attempt, bool workedBefore)
+    private object Fail(IOptionsSetup setup, OptionsAttempt attempt, OptionsAttempt? good, bool retries)
     {
         // A rule can depend on other options, which earlier values do not bring back.
-        bool preventsStart = IsLive || (ValidatesOnStart && workedBefore && attempt.Error is OptionsValidationException);
-        if (preventsStart || !attempt.MayBeTransient || ChangeWorker.IsCurrentThread)
-            Record(new(attempt, ReasonOf(setup, attempt, earlier: null), preventsStart));
+        bool preventsStart = IsLive || (ValidatesOnStart && good is not null && attempt.Error is OptionsValidationException);
+
+        // Removing a key is no mistake, but an invalid value in the same change is one.
+        bool hasInvalidValue = !attempt.MayBeTransient && good?.UsesKeyRemovedIn(attempt) == true && Run(setup, good.WithoutKeysRemovedIn(attempt)).Error is null;
+        if (preventsStart || !attempt.MayBeTransient || retries)
+            Record(new(attempt, ReasonOf(setup, attempt, earlier: null), preventsStart || hasInvalidValue));
 
         // A host cannot even report an error without loggers, so they skip the stored keys that they cannot read.
         OptionsAttempt rest = attempt;
@@ -223,6 +229,8 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         _failed[slot] = failure with { IsInListener = ChangeWorker.IsCurrentThread || before is { AwaitsRefresh: true } };
         if (failure.InUse is not null || (failure.IsRejection && !IsLive))
             Log(failure);
+        else if (before is null && failure is { IsRejection: false, Attempt.MayBeTransient: true })
+            ConfigurationLog.LogSetupFailed(host.Logger, Label, failure.Attempt.Error);
         if (before is not { Attempt.IsCurrent: true } || before.Reason != failure.Reason || before.IsRejection != failure.IsRejection)
             host.Changed(false);
     }

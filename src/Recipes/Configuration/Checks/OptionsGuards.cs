@@ -26,9 +26,6 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
     /// <summary>Called when a guard has a new result. The argument says whether monitors must create their options again.</summary>
     public Action<bool> Changed { get; set; } = static _ => { };
 
-    /// <summary>Called with the options of <c>ValidateOnStart</c>, before the host validates them.</summary>
-    public Action<OptionsGuard[]>? Starting { get; set; }
-
     public ILogger Logger { get => field ??= services.RecipesLog(); set; }
 
     /// <summary>The exceptions that a guard has seen. A monitor that passes one on is not a failed change listener.</summary>
@@ -42,17 +39,33 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
     /// <summary>Lists the values to try after a failure, newest first.</summary>
     public IEnumerable<PinnedValues> EarlierValues(OptionsAttempt? good)
     {
-        PinnedValues proven = [];
+        PinnedValues files = [];
         foreach (CoordinationConfigurationProvider provider in Providers())
         {
-            proven[provider] = provider.History.Proven ?? provider.Values;
             foreach (ConfigurationValues values in provider.History.AppliedAfter(good?.Sequence ?? 0))
                 yield return new() { [provider] = values };
+            if (good is null && provider.FileValues is { } file)
+                yield return new() { [provider] = files[provider] = file };
         }
 
-        if (good is not null)
-            yield return good.Values;
-        yield return proven;
+        yield return good?.Values ?? files;
+    }
+
+    /// <summary>Returns whether the host will validate options other than live ones. Their names are unknown until then, so it assumes the default.</summary>
+    public bool ExpectValidation(LiveOptions[] live)
+    {
+        List<Type> types = [.. Internals.TypesValidatedOnStart()];
+        Array.ForEach(live, options => types.Remove(options.Guard.Type));
+        types.ForEach(type => Of(type, Options.DefaultName).ValidatesOnStart = true);
+        return types.Count > 0;
+    }
+
+    /// <summary>Receives the options of <c>ValidateOnStart</c>, before the host validates them.</summary>
+    public void OnStarting(OptionsGuard[] validated)
+    {
+        foreach (OptionsGuard guard in All)
+            guard.ValidatesOnStart = validated.Contains(guard);
+        Array.ForEach(validated, static guard => guard.CheckOnStart());
     }
 
     /// <summary>Runs a check on setup code outside a request. The result is false if it throws or the application has its own factory.</summary>

@@ -36,7 +36,7 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         IEnumerable<ConfigurationWarning> ofSetup = Failures.Where(static failure => !failure.IsRejection)
             .Where(failure => failure.Attempt.Reads.Last is null || failure.Attempt.Reads.Touch(stored))
             .Select(static failure => new ConfigurationWarning(
-                failure.Attempt.Reads.Roots.FirstOrDefault(""), $"{failure.Reason} No earlier stored values avoid this, so it blocks no other change."));
+                failure.Attempt.Reads.Roots.FirstOrDefault(""), $"{failure.Reason} No earlier values are in use, so this blocks no other change."));
         return
         [
             .. ofSetup.Distinct(),

@@ -25,7 +25,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly OptionsGuards _guards = services.GetRequiredService<OptionsGuards>();
     private readonly CancellationTokenSource _stop = new();
     private IDisposable? _changes;
-    private volatile bool _hasStarted;
+    private volatile bool _awaitsValidation;
     private int _isRetrying;
 
     /// <summary>Use it only after the first load, because it creates the services of the options' setup code.</summary>
@@ -126,9 +126,9 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         try
         {
             LoadSources();
+            _awaitsValidation = _guards.ExpectValidation(Live);
             if (StartingValues.RequireLiveOptions(_guards, Live) is { } invalid && BuildTool.Current is null)
                 throw invalid;
-            StartingValues.PreferValidFiles(_guards);
         }
         catch
         {
@@ -138,11 +138,10 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         // Creating the loggers checks the log levels.
         loggers.Attach();
-        StartingValues.PreferValidFiles(_guards);
-        (_guards.Changed, _guards.Starting) = (RequestReview, OnStarting);
+        _guards.Changed = RequestReview;
         if (_configuration is not null)
             _changes = ChangeToken.OnChange(_configuration.GetReloadToken, () => RequestReview(notify: false));
-        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() => OnStarting([]));
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(OnStarted);
         foreach (CoordinationConfigurationProvider provider in Providers)
             Adopt(provider);
     }
@@ -180,17 +179,11 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         provider.StartReporting(provider.Source.ApplicationName ?? _application);
     }
 
-    private void OnStarting(OptionsGuard[] validated)
+    private void OnStarted()
     {
-        if (_hasStarted)
-            return;
-
-        bool hasEarlierValues = Providers.Any(static provider => provider.FileValues?.KeysThatDiffer(provider.Values).Any() == true);
-        Array.ForEach(validated, guard => guard.CheckOnStart(hasEarlierValues));
-        if (validated.Length > 0 && !Providers.Any(static provider => provider.State.HasChanged))
-            StartingValues.PreferValidFiles(_guards);
-        _hasStarted = true;
-        RequestReview(notify: false);
+        _awaitsValidation = false;
+        foreach (CoordinationConfigurationProvider provider in Providers)
+            provider.Review();
     }
 
     private ConfigurationVerdict Evaluate()
@@ -199,7 +192,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         if (ChangeWorker.IsCurrentThread || !Providers.Any(static provider => provider.IsBlocked))
             Array.ForEach(Live, static options => options.Refresh());
 
-        bool isProvisional = !_hasStarted;
+        bool isProvisional = _awaitsValidation;
         var verdict = new ConfigurationVerdict(_guards) { IsProvisional = isProvisional };
         if (ChangeWorker.IsCurrentThread && NeedsRetry(verdict) && Interlocked.Exchange(ref _isRetrying, 1) == 0)
             _ = RetryAsync(Providers.First().Source.Time);

@@ -321,16 +321,16 @@ public sealed class ApplicationCodeTests : HostFixture
     [InlineData("Prices:Vat", false)]
     [InlineData("Prices:Retry:Count", false)]
     [InlineData("Prices:Retry:Count", true)]
-    public async Task Invalid_value_that_no_request_has_read_does_not_break_the_next_start(string key, bool validatesOnStart)
+    public async Task Invalid_value_that_was_stored_while_the_instance_was_down_does_not_break_its_start(string key, bool validatesOnStart)
     {
         using (IHost first = await StartAsync())
         {
             await ChangeAsync("Prices:Vat", "20");
             Request(first);
             await ChangeAsync("Banner", "Sale");
-            await ChangeAsync(key, "101");
         }
 
+        await SetAsync(key, "101");
         using IHost next = Build(options => _ = validatesOnStart ? options.ValidateOnStart() : options, time: null);
         await next.StartAsync();
 

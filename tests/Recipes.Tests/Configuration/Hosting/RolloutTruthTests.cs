@@ -135,7 +135,7 @@ public sealed class RolloutTruthTests : HostFixture
 
         using IHost started = await StartAsync(replaceLists, reports: false);
         Request(started);
-        Assert.Equal(saved, HostConfiguration.FindIn(ConfigurationOf(started)).Single().Values.Keys.ToDictionary(StringComparer.Ordinal));
+        Assert.Equal(StoredKeys(), HostConfiguration.FindIn(ConfigurationOf(started)).Single().Values.Keys.ToDictionary(StringComparer.Ordinal));
         Assert.Equal(saved, Saved());
     }
 

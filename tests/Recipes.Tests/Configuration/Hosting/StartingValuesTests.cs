@@ -15,7 +15,7 @@ public sealed class StartingValuesTests : HostFixture
     [InlineData("bad bad", "bad ok", true)]
     [InlineData("ok fatal", "bad ok", true)]
     [InlineData("bad ok", "ok fatal", false)]
-    public async Task Host_prefers_a_fallback_file_that_avoids_a_violation_and_otherwise_only_warns(string stored, string? file, bool usesFile)
+    public async Task Options_prefer_a_fallback_file_that_avoids_a_violation_and_otherwise_only_warn(string stored, string? file, bool usesFile)
     {
         await WriteAsync("/config", Json(stored));
         if (file is not null)
@@ -24,10 +24,11 @@ public sealed class StartingValuesTests : HostFixture
         using IHost host = Build();
 
         string? expected = usesFile ? file : stored;
-        Assert.Equal((expected, expected), ($"{ConfigurationOf(host)["w:a"]} {ConfigurationOf(host)["w:b"]}", $"{Saved()["w:a"]} {Saved()["w:b"]}"));
+        Assert.Equal((expected, expected), ($"{Current<Text>(host).W.A} {Current<Text>(host).W.B}", $"{Saved()["w:a"]} {Saved()["w:b"]}"));
+        Assert.Equal(stored, $"{ConfigurationOf(host)["w:a"]} {ConfigurationOf(host)["w:b"]}");
         Assert.Equal(usesFile ? HealthStatus.Degraded : HealthStatus.Healthy, await HealthAsync(host));
         Assert.Equal(usesFile ? RolloutState.Rejected : RolloutState.Applied, await SettledAsync());
-        Assert.Equal(usesFile, Log.Text().Contains("last known values", StringComparison.Ordinal));
+        Assert.Equal(usesFile, Log.Text().Contains("last valid values", StringComparison.Ordinal));
         Assert.Contains("is invalid", Log.Text(), StringComparison.Ordinal);
     }
 
