@@ -13,6 +13,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     private const int MaxProblems = 10;
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan BriefConnectTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -37,9 +38,16 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     {
         if (client.State == SessionState.Connecting)
         {
+            // A reported problem, such as a start without the stored configuration, means that the result cannot be healthy anyway.
+            using CancellationTokenSource timeout = new(HealthProblem.Of(client).Length > 0 ? BriefConnectTimeout : Timeout.InfiniteTimeSpan, client.Time.Timeouts);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
             try
             {
-                await client.ConnectAsync(cancellationToken);
+                await client.ConnectAsync(either.Token);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The session state below describes the failure.
             }
             catch (ConnectionUnavailableException e)
             {

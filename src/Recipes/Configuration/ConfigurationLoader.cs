@@ -23,11 +23,16 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
     private readonly SubtreeCopy _copy = new();
     private volatile ICoordinationClient? _client;
     private ISubtreeReader? _reader;
+    private volatile HealthProblem? _unanswered;
     private int _isRunning;
 
     public bool HasConnected => _client is { Session.Id: not 0 };
 
-    public void Dispose() => _stop.Cancel();
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _unanswered?.Dispose();
+    }
 
     /// <summary>Reads every znode now. It blocks, because <c>IConfigurationProvider.Load</c> is synchronous.</summary>
     /// <returns>Whether the provider received a result or an error in time.</returns>
@@ -37,6 +42,7 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
             return true;
 
         using IDisposable blocked = BlockedPoolThread.Replace();
+        _unanswered ??= provider.Registration.Client is { } client ? new(client) : null;
         var done = new ManualResetEventSlim();
         _requests.Enqueue(done);
         _requested.Writer.TryWrite(true);
@@ -45,6 +51,10 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
             _ = Task.Run(RunAsync, CancellationToken.None);
 
         bool isAnswered = Wait(done, limit);
+
+        // The client's health check then does not wait for the same connection again.
+        if (!isAnswered && !HasConnected)
+            _unanswered?.Report($"The configuration under {source.Root} has not been loaded.");
 
         // Tell the loop that this caller no longer waits.
         done.Set();
@@ -209,6 +219,7 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
 
     private void CompleteRequests()
     {
+        _unanswered?.Dispose();
         _served.ForEach(static request => request.Set());
         _served.Clear();
     }

@@ -22,6 +22,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private volatile Func<InstanceReport?>? _describe;
     private bool _mustNotify;
 
+    /// <summary>The keys that the application set before the first load. Each overrides its stored value until that changes.</summary>
+    private volatile ConfigurationValues _preset = ConfigurationValues.Empty;
+
     public CoordinationConfigurationProvider(CoordinationConfigurationSource source, ConfigurationRegistration registration)
     {
         (Source, Registration, Log, History) = (source, registration, new(source.Root), new(this));
@@ -73,7 +76,20 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             return false;
 
         Registration.EarlyReads?.RecordKey(key);
-        return base.TryGet(key, out value) || Lists?.Hides(SnapshotScope.ValuesOf(this), key) == true;
+        bool isStored = base.TryGet(key, out string? stored);
+        if (_preset.Keys.TryGetValue(key, out value))
+            return true;
+
+        value = stored;
+        return isStored || Lists?.Hides(SnapshotScope.ValuesOf(this), key) == true;
+    }
+
+    public override void Set(string key, string? value)
+    {
+        if (_state.HasStarted && !_preset.Keys.ContainsKey(key))
+            base.Set(key, value);
+        else
+            _preset = _preset.With(key, value);
     }
 
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
@@ -83,7 +99,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
         Registration.EarlyReads?.RecordSection(parentPath);
         bool isReplaced = parentPath is not null && Lists?.Covers(SnapshotScope.ValuesOf(this), parentPath) == true;
-        return base.GetChildKeys(isReplaced ? [] : earlierKeys, parentPath);
+        return base.GetChildKeys(_preset.ChildrenOf(parentPath).Concat(isReplaced ? [] : earlierKeys), parentPath);
     }
 
     /// <summary>Loads the current values. Blocks for at most the connect timeout.</summary>
@@ -282,6 +298,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     {
         _keys.Touched.Clear();
         Log.Recovered();
+        if (IsLoaded)
+            _preset = changed.Aggregate(_preset, static (preset, key) => preset.Without(key));
         if (_state.HasStarted && Registration.UsesHostClient)
             History.RecordChange(changed);
         bool expectsRoot = !Source.Optional || Registration.Tool is not null;

@@ -56,6 +56,21 @@ public sealed class HealthCheckTests
     }
 
     [Fact]
+    public async Task The_first_check_waits_for_a_slow_connection()
+    {
+        var clock = new ObservedTimeProvider();
+        await using var server = new ScriptedServer();
+        await using var client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: clock);
+        Task<HealthStatus[]> checking = CheckAsync(client, times: 2);
+
+        await clock.WaitForTimerAsync(new CoordinationOptions().ConnectTimeout, timers: 2);
+        clock.Advance(TimeSpan.FromMilliseconds(500));
+        using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
+
+        Assert.Equal([HealthStatus.Healthy, HealthStatus.Healthy], await checking);
+    }
+
+    [Fact]
     public async Task A_brief_reconnect_during_a_check_still_reports_healthy()
     {
         await using var server = new ScriptedServer();

@@ -47,6 +47,49 @@ public sealed class OrdinaryHostTests : HostFixture
         Assert.DoesNotContain("hunter2", Log.Text(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Key_that_is_set_before_Build_stays_until_its_stored_value_changes(bool immediately)
+    {
+        await WriteAsync("/config/a", "stored");
+        HostApplicationBuilder builder =
+            NewBuilder(Server.ConnectionString, "/config", configure: source => (source.FallbackFile, source.LoadImmediately) = (Fallback, immediately));
+        builder.Configuration["a"] = builder.Configuration["s:b"] = "code";
+
+        using IHost host = builder.Build();
+        await WriteAsync("/config/Other", "1");
+        await UntilAsync(() => Saved().ContainsKey("Other"), "another key changes");
+
+        Assert.Equal(["Other=1", "a=code", "applicationName=shop", "s:b=code", "s=(null)"], Dump(builder.Configuration));
+        Assert.Equal(["1", "stored"], Saved().Values);
+        Assert.Contains("'a' ", Assert.Single(Log.Problems()), StringComparison.Ordinal);
+        await WriteAsync("/config/a", "changed");
+        await UntilAsync(() => builder.Configuration["a"] == "changed", "the stored change applies");
+    }
+
+    [Fact]
+    public async Task Health_probe_does_not_wait_for_a_connection_after_a_start_from_the_fallback_file()
+    {
+        await File.WriteAllTextAsync(Fallback, """{"a":"1"}""");
+        await WriteAsync("/config/a", "2");
+        await using Server.EmbeddedLink link = Server.OpenLink();
+        link.Block();
+        var clock = new ObservedTimeProvider();
+        HostApplicationBuilder builder = NewBuilder(link.ConnectionString, "/config", builder => builder.AddHealthCheck().UseTestClock(clock), source =>
+            (source.FallbackFile, source.ConnectTimeout) = (Fallback, TimeSpan.FromMilliseconds(50)));
+        builder.Configuration["a"] = "code";
+        using IHost host = builder.Build();
+
+        Task<HealthStatus> probe = HealthAsync(host);
+        await clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(250));
+
+        Assert.Equal(HealthStatus.Unhealthy, await probe.WaitAsync(Hang.Limit));
+        link.Restore();
+        await RecipeFixture.UntilAsync(async () => await HealthAsync(host) == HealthStatus.Healthy, "the host is healthy");
+        Assert.Equal("code", builder.Configuration["a"]);
+    }
+
     [Fact]
     public async Task Production_source_settings_neither_break_a_test_host_nor_carry_state()
     {
