@@ -84,9 +84,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         return isStored || Lists?.Hides(SnapshotScope.ValuesOf(this), key) == true;
     }
 
+    public bool IsPreset(string key) => _preset.Keys.ContainsKey(key);
+
     public override void Set(string key, string? value)
     {
-        if (_state.HasStarted && !_preset.Keys.ContainsKey(key))
+        if (_state.HasStarted && !IsPreset(key))
             base.Set(key, value);
         else
             _preset = _preset.With(key, value);

@@ -15,8 +15,9 @@ internal static class SourceConflicts
 
         // A provider that wraps this one, for example to decrypt its values, is the only one that has the key.
         where winner is null || ((IConfigurationRoot)configuration).Providers.Count(provider => provider.TryGet(pair.Key, out _)) > 1
-        select new ConfigurationWarning(
-            pair.Key, $"'{pair.Key}' has no effect, because a later source overrides it: {NameOf(winner)}. Remove the key from that source.");
+        select new ConfigurationWarning(pair.Key, winner is CoordinationConfigurationProvider own && own.IsPreset(pair.Key)
+            ? $"'{pair.Key}' has no effect, because the application assigns this key before Build(). Remove the assignment or the stored key."
+            : $"'{pair.Key}' has no effect, because a later source overrides it: {NameOf(winner)}. Remove the key from that source.");
 
     private static IEnumerable<ConfigurationWarning> ExtendedLists(ConfigurationValues stored, IConfiguration configuration) =>
         from list in stored.Keys.SelectMany(static pair => ListsOf(pair.Key, pair.Value)).Distinct(StringComparer.OrdinalIgnoreCase)

@@ -63,7 +63,7 @@ public sealed class OrdinaryHostTests : HostFixture
 
         Assert.Equal(["Other=1", "a=code", "applicationName=shop", "s:b=code", "s=(null)"], Dump(builder.Configuration));
         Assert.Equal(["1", "stored"], Saved().Values);
-        Assert.Contains("'a' ", Assert.Single(Log.Problems()), StringComparison.Ordinal);
+        Assert.Contains("'a' has no effect, because the application assigns", Assert.Single(Log.Problems()), StringComparison.Ordinal);
         await WriteAsync("/config/a", "changed");
         await UntilAsync(() => builder.Configuration["a"] == "changed", "the stored change applies");
     }
