@@ -25,12 +25,13 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
     IEnumerable<IConfigureOptions<TOptions>> setups,
     IEnumerable<IPostConfigureOptions<TOptions>> postConfigures,
     IEnumerable<IValidateOptions<TOptions>> validations,
-    OptionsGuards guards) : IOptionsFactory<TOptions>, IOptionsSetup, IPostConfigureOptions<TOptions>
+    OptionsGuards guards) : IOptionsFactory<TOptions>, IOptionsSetup
     where TOptions : class
 {
     public object Inner { get; protected init; } = new OptionsFactory<TOptions>(guards.Internals.WithStandardFactories(setups), postConfigures, validations);
 
-    public object ForStartup => Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([], [this], validations) : Inner;
+    public object ForStartup =>
+        Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([new AllSteps(guards, setups, postConfigures)], [], validations) : Inner;
 
     public IEnumerable<string> FixedMessages => validations.OfType<ValidateOptions<TOptions>>().Select(static rule => rule.FailureMessage);
 
@@ -39,13 +40,6 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
     public bool ValidatesAnnotations(string name) => guards.Internals.ValidatesAnnotations(typeof(TOptions), name, validations);
 
     public object CreateUnguarded(string name) => ((IOptionsFactory<TOptions>)Inner).Create(name);
-
-    /// <summary>Runs all setup steps for <see cref="ForStartup"/>.</summary>
-    public void PostConfigure(string? name, TOptions options)
-    {
-        using var scope = new SnapshotScope(guards.Of(typeof(TOptions), name ?? Options.DefaultName).EarlierValuesInUse);
-        new Filler(options, setups, postConfigures).Create(name!);
-    }
 
     public virtual TOptions Create(string name)
     {
@@ -64,6 +58,18 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
         if (DotNetInternals.IsStartupList(typeof(TOptions)) && guards.Configuration is not null)
             guards.OnStarting(DotNetInternals.GuardsOf(attempt.Options!, guards));
         return (TOptions)attempt.Options!;
+    }
+
+    private sealed class AllSteps(OptionsGuards guards, IEnumerable<IConfigureOptions<TOptions>> first, IEnumerable<IPostConfigureOptions<TOptions>> last)
+        : IConfigureNamedOptions<TOptions>
+    {
+        public void Configure(TOptions options) => Configure(Options.DefaultName, options);
+
+        public void Configure(string? name, TOptions options)
+        {
+            using var scope = new SnapshotScope(guards.Of(typeof(TOptions), name ?? Options.DefaultName).EarlierValuesInUse);
+            new Filler(options, first, last).Create(name!);
+        }
     }
 
     private sealed class Filler(TOptions options, IEnumerable<IConfigureOptions<TOptions>> first, IEnumerable<IPostConfigureOptions<TOptions>> last)
