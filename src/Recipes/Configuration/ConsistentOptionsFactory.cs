@@ -7,8 +7,8 @@ namespace Coordination.Recipes;
 /// <summary>The setup and validation code of an options type, for callers that do not know the type.</summary>
 internal interface IOptionsSetup
 {
-    /// <summary>The factory that the application would have without this library.</summary>
-    object Inner { get; }
+    /// <summary>The factory that the application would have without this library, reading the values that the guard has chosen.</summary>
+    object ForStartup { get; }
 
     /// <summary>The validation messages that are constant, and therefore cannot contain a configuration value.</summary>
     IEnumerable<string> FixedMessages { get; }
@@ -29,6 +29,9 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
     where TOptions : class
 {
     public object Inner { get; protected init; } = new OptionsFactory<TOptions>(guards.Internals.WithStandardFactories(setups), postConfigures, validations);
+
+    public object ForStartup =>
+        Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([new AllSteps(guards, setups, postConfigures)], [], validations) : Inner;
 
     public IEnumerable<string> FixedMessages => validations.OfType<ValidateOptions<TOptions>>().Select(static rule => rule.FailureMessage);
 
@@ -52,8 +55,26 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
             return (TOptions)guards.Of(typeof(TOptions), name ?? Options.DefaultName).Resolve(this, attempt);
         if (attempt.Error is not null)
             ExceptionDispatchInfo.Throw(attempt.Error);
-        if (DotNetInternals.IsStartupList(typeof(TOptions)))
-            guards.Starting?.Invoke(DotNetInternals.GuardsOf(attempt.Options!, guards));
+        if (DotNetInternals.IsStartupList(typeof(TOptions)) && guards.Configuration is not null)
+            guards.OnStarting(DotNetInternals.GuardsOf(attempt.Options!, guards));
         return (TOptions)attempt.Options!;
+    }
+
+    private sealed class AllSteps(OptionsGuards guards, IEnumerable<IConfigureOptions<TOptions>> first, IEnumerable<IPostConfigureOptions<TOptions>> last)
+        : IConfigureNamedOptions<TOptions>
+    {
+        public void Configure(TOptions options) => Configure(Options.DefaultName, options);
+
+        public void Configure(string? name, TOptions options)
+        {
+            using var scope = new SnapshotScope(guards.Of(typeof(TOptions), name ?? Options.DefaultName).EarlierValuesInUse);
+            new Filler(options, first, last).Create(name!);
+        }
+    }
+
+    private sealed class Filler(TOptions options, IEnumerable<IConfigureOptions<TOptions>> first, IEnumerable<IPostConfigureOptions<TOptions>> last)
+        : OptionsFactory<TOptions>(first, last)
+    {
+        protected override TOptions CreateInstance(string name) => options;
     }
 }
