@@ -25,6 +25,12 @@ public abstract class ApplicationFixture : IAsyncLifetime
 
     protected WebApplication App => _app ?? throw new InvalidOperationException("The application is not built.");
 
+    protected string[] Warnings =>
+    [
+        .. _log.GetSnapshot().Where(static record => record.Level >= LogLevel.Warning)
+            .Select(static record => $"{record.Category}: {record.Message} {record.Exception}"),
+    ];
+
     public async ValueTask InitializeAsync() => await Mock.StartAsync();
 
     public async ValueTask DisposeAsync()
@@ -97,11 +103,7 @@ public abstract class ApplicationFixture : IAsyncLifetime
     protected async Task AssertQuietAsync()
     {
         await ChangeAsync();
-        string[] warnings =
-        [
-            .. _log.GetSnapshot().Where(static record => record.Level >= LogLevel.Warning)
-                .Select(static record => $"{record.Category}: {record.Message} {record.Exception}"),
-        ];
+        string[] warnings = Warnings;
         Assert.NotEqual(0, _log.Count);
         Assert.True(warnings.Length == 0, string.Join('\n', warnings));
         Assert.Equal(HealthStatus.Healthy, (await App.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation)).Status);

@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.Identity.Web;
 using Microsoft.IdentityModel.JsonWebTokens;
@@ -12,6 +14,8 @@ public sealed class AuthenticationTests : ApplicationFixture
 {
     private const string Bearer = "Authentication:Schemes:Bearer";
     private const string Tenant = "11111111-1111-1111-1111-111111111111";
+
+    public static MatrixTheoryData<Source, string> Registrations => new([Source.JsonFile, Source.Server], ["Bearer", "OpenIdConnect"]);
 
     [Theory, MemberData(nameof(Sources))]
     public async Task Identity_applies_the_stored_password_rules(Source source)
@@ -104,6 +108,46 @@ public sealed class AuthenticationTests : ApplicationFixture
         await ChangeAsync("AzureAd:Scopes=write");
         Assert.Equal("403", await GetAsync("/orders", Token(issuer, "orders", signing)));
         await AssertQuietAsync();
+    }
+
+    /// <summary>The library also binds the section before the host is built, but only for <c>EnablePiiLogging</c>.</summary>
+    [Theory, MemberData(nameof(Registrations))]
+    public async Task Microsoft_Identity_Web_needs_no_local_key(Source source, string scheme)
+    {
+        await BuildAsync(
+            source,
+            [
+                $"AzureAd:Instance={Mock.Url}/", $"AzureAd:TenantId={Tenant}", "AzureAd:ClientId=orders", "AzureAd:Domain=shop.example",
+                "AzureAd:CallbackPath=/signin-oidc", "AzureAd:SignedOutCallbackPath=/signout-callback-oidc", "AzureAd:Scopes=read",
+                "AzureAd:RequireHttpsMetadata=false", "AzureAd:ClientCapabilities:0=cp1",
+                "AzureAd:ClientCredentials:0:SourceType=ClientSecret", "AzureAd:ClientCredentials:0:ClientSecret=secret",
+            ],
+            builder =>
+            {
+                AuthenticationBuilder authentication = builder.Services.AddAuthorization().AddAuthentication(scheme);
+                MicrosoftIdentityAppCallsWebApiAuthenticationBuilder calls = scheme == "Bearer"
+                    ? authentication.AddMicrosoftIdentityWebApi(builder.Configuration).EnableTokenAcquisitionToCallDownstreamApi()
+                    : authentication.AddMicrosoftIdentityWebApp(builder.Configuration.GetSection("AzureAd")).EnableTokenAcquisitionToCallDownstreamApi();
+                calls.AddInMemoryTokenCaches();
+                builder.Services.Configure<OpenIdConnectOptions>(scheme, static options => options.RequireHttpsMetadata = false);
+            });
+        App.MapGet("/", static () => "public");
+        await App.StartAsync();
+
+        Assert.Equal("public", await GetAsync("/"));
+        Assert.Equal("orders", App.Services.GetRequiredService<IOptionsMonitor<MicrosoftIdentityOptions>>().Get(scheme).ClientId);
+        await AssertQuietAsync();
+    }
+
+    [Fact]
+    public async Task The_stored_key_that_Microsoft_Identity_Web_reads_too_early_causes_a_warning()
+    {
+        await BuildAsync(
+            Source.Server,
+            [$"AzureAd:Instance={Mock.Url}/", "AzureAd:ClientId=orders", "AzureAd:EnablePiiLogging=true"],
+            static builder => builder.Services.AddAuthentication().AddMicrosoftIdentityWebApi(builder.Configuration));
+
+        Assert.Contains("'AzureAd:EnablePiiLogging' was read before", Assert.Single(Warnings), StringComparison.Ordinal);
     }
 
     private static string Token(string issuer, string audience, SigningCredentials signing) => new JsonWebTokenHandler().CreateToken(

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -18,7 +19,13 @@ internal sealed class EarlyReads(IConfiguration configuration)
 
     public void RecordSection(string? path)
     {
-        if (!_hasStopped && path is not null)
+        if (_hasStopped || path is null || _sections.ContainsKey(path))
+            return;
+
+        // The binder reads no key of an empty section, so a listing alone does not show which keys its caller wants.
+        if (IsIdentityWebRegistering())
+            RecordKey(ConfigurationPath.Combine(path, "EnablePiiLogging"));
+        else
             _sections.TryAdd(path, new(StringComparer.OrdinalIgnoreCase));
     }
 
@@ -44,16 +51,22 @@ internal sealed class EarlyReads(IConfiguration configuration)
     /// <summary>Names each key for which the same read would now return a stored value that the application did not get.</summary>
     public IEnumerable<ConfigurationWarning> Warnings(CoordinationConfigurationProvider provider)
     {
-        IEnumerable<string> changed = _keys
+        IEnumerable<(string Key, string Problem)> changed = _keys
             .Where(read => provider.TryGet(read.Key, out _) && configuration[read.Key] != read.Value)
-            .Select(static read => read.Key);
-        IEnumerable<string> added = _sections.SelectMany(read => provider.Values.ChildrenOf(read.Key)
+            .Select(static read => (read.Key, "was read before the host was built, and its stored value is different."));
+        IEnumerable<(string Key, string Problem)> added = _sections.SelectMany(read => provider.Values.ChildrenOf(read.Key)
             .Where(child => !read.Value.Contains(child))
-            .Select(child => ConfigurationPath.Combine(read.Key, child)));
+            .Select(child => (ConfigurationPath.Combine(read.Key, child), "was not loaded yet when its section was read before the host was built.")));
         string advice = provider.Source.LoadImmediately
             ? "That code gets the stored value when the application restarts."
             : $"Read it after Build(), or set {nameof(provider.Source.LoadImmediately)} in AddConfiguration.";
-        return changed.Union(added, StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal).Select(key =>
-            new ConfigurationWarning(key, $"'{key}' was read before the host was built, and its stored value is different. {advice}"));
+        return changed.UnionBy(added, static read => read.Key, StringComparer.OrdinalIgnoreCase)
+            .OrderBy(static read => read.Key, StringComparer.Ordinal)
+            .Select(read => new ConfigurationWarning(read.Key, $"'{read.Key}' {read.Problem} {advice}"));
     }
+
+    /// <summary>Microsoft.Identity.Web binds its section early to a class with one property, and binds all other keys when they are used.</summary>
+    private static bool IsIdentityWebRegistering() => new StackTrace().GetFrames()
+        .Select(static frame => DiagnosticMethodInfo.Create(frame)?.DeclaringTypeName ?? "")
+        .Any(static type => type.StartsWith("Microsoft.Identity.Web.", StringComparison.Ordinal) && type.Contains("AuthenticationBuilder", StringComparison.Ordinal));
 }

@@ -43,6 +43,7 @@ public sealed class OrdinaryHostTests : HostFixture
         using IHost host = builder.Build();
 
         Assert.Equal(["ConnectionStrings:Db", "Hosts:0"], Log.Problems().Select(static line => line.Split('\'')[1]), StringComparer.Ordinal);
+        Assert.Contains("'Hosts:0' was not loaded yet when its section was read", Log.Text(), StringComparison.Ordinal);
         Assert.Contains("LoadImmediately", Log.Text(), StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", Log.Text(), StringComparison.Ordinal);
     }
