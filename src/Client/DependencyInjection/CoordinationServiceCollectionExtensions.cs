@@ -144,6 +144,7 @@ public static class CoordinationServiceCollectionExtensions
         CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(builder.OptionsName);
         CoordinationHooks hooks = services.GetRequiredService<IOptionsMonitor<CoordinationHooks>>().Get(builder.OptionsName);
         hooks = new EmbeddedServerRules(services, builder).Apply(hooks, options);
+        SettingsDirectoryRules.WarnOfUnknownSource(options, services);
         return new(options, new()
         {
             Logger = CoordinationBuilder.LoggerOf(services),

@@ -1,3 +1,4 @@
+using System.Collections;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Client;
@@ -5,6 +6,9 @@ namespace Coordination.Client;
 /// <summary>Finds the configuration source that supplied a setting.</summary>
 internal static class SettingSources
 {
+    /// <summary>The providers of .NET, and the secret stores of Azure and AWS.</summary>
+    private static readonly string[] KnownNamespaces = ["Microsoft.Extensions.Configuration.", "Azure.Extensions.", "Amazon.Extensions."];
+
     /// <summary>Reads a setting that has several keys. The latest source wins, and within one source, the first key.</summary>
     /// <returns>Null if all keys are empty.</returns>
     public static string? Latest(IConfiguration configuration, params string[] keys)
@@ -30,6 +34,28 @@ internal static class SettingSources
     // The provider's type is public, but in a package that the client does not otherwise need.
     public static bool IsFromVariable(IConfiguration? configuration, string key) =>
         SupplierOf(configuration, key)?.GetType().Name == "EnvironmentVariablesConfigurationProvider";
+
+    /// <summary>Returns the type of the provider that supplied a key, if it is of an unknown kind and could hide a settings file.</summary>
+    public static Type? UnknownSupplierOf(IConfiguration configuration, string key)
+    {
+        IConfigurationProvider? supplier = SupplierOf(configuration, key);
+        string name = supplier?.GetType().FullName ?? "";
+        bool isKnown = supplier is FileConfigurationProvider or StreamConfigurationProvider
+            || Array.Exists(KnownNamespaces, known => name.StartsWith(known, StringComparison.Ordinal));
+        return isKnown && supplier is not ChainedConfigurationProvider ? null : supplier?.GetType();
+    }
+
+    /// <summary>Whether the process was given a connection string, in a variable or an argument that another provider may hide.</summary>
+    public static bool IsGivenToProcess(string address)
+    {
+        IEnumerable<string> variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static each => $"{each.Key}={each.Value}");
+        string[] arguments = Environment.GetCommandLineArgs();
+        return variables.Concat(arguments).Concat(arguments.Zip(arguments.Skip(1), static (name, value) => $"{name}={value}"))
+            .Select(static setting => setting.Split('=', 2))
+            .Any(setting => setting is [var name, var value] && value == address && NamesConnectionString(name));
+    }
+
+    public static bool NamesConnectionString(string key) => key.Contains(nameof(CoordinationOptions.ConnectionString), StringComparison.OrdinalIgnoreCase);
 
     private static IConfigurationProvider? SupplierOf(IConfiguration? configuration, string key) =>
         ProvidersOf(configuration).LastOrDefault(provider => provider.TryGet(key, out _));

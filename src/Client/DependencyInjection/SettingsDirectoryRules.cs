@@ -65,6 +65,23 @@ internal static class SettingsDirectoryRules
             options.ConnectionString = "";
     }
 
+    /// <summary>Warns if a provider overrides the folder's address with one that it may have taken from a settings file.</summary>
+    public static void WarnOfUnknownSource(CoordinationOptions options, IServiceProvider services)
+    {
+        string address = options.ConnectionString;
+        if (options.Folder is not { } folder || address.Length == 0 || address == folder.Address)
+            return;
+        if (services.GetService<IConfiguration>() is not { } host || SettingSources.IsGivenToProcess(address))
+            return;
+
+        string[] keys = [.. host.AsEnumerable().Where(setting => setting.Value == address).Select(static setting => setting.Key)
+            .Where(key => SettingSources.IsFromOtherThanFile(host, key))
+            .OrderByDescending(SettingSources.NamesConnectionString)];
+        bool isIntended = keys.Any(key => SettingSources.NamesConnectionString(key) && SettingSources.UnknownSupplierOf(host, key) is null);
+        if (!isIntended && keys.Length > 0 && SettingSources.UnknownSupplierOf(host, keys[0]) is { } provider)
+            CoordinationBuilder.LoggerOf(services).SettingsDirectoryOverridden(keys[0], provider.Name, folder.Setting);
+    }
+
     /// <summary>
     /// Whether the folder takes precedence over the host's own embedded server. A test can run in the Production environment too, but it
     /// does not name the folder in a variable.
@@ -93,7 +110,7 @@ internal static class SettingsDirectoryRules
     {
         ILookup<bool, string> keys = host.AsEnumerable().Where(setting => setting.Value == address)
             .ToLookup(setting => SettingSources.IsFromOtherThanFile(host, setting.Key), static setting => setting.Key);
-        bool isAlsoVariable = keys[true].Any(static key => key.Contains(nameof(CoordinationOptions.ConnectionString), StringComparison.OrdinalIgnoreCase));
+        bool isAlsoVariable = keys[true].Any(SettingSources.NamesConnectionString);
         return keys.Contains(false) && !isAlsoVariable;
     }
 }

@@ -102,4 +102,11 @@ internal static partial class Log
         "The embedded server replaces the configured connection string in the {Environment} environment, so each instance has its own locks, "
         + "leaders and data. Call AddEmbeddedCoordinationServer only in development and tests")]
     public static partial void EnsembleReplaced(this ILogger logger, string environment);
+
+    [LoggerMessage(
+        51,
+        LogLevel.Warning,
+        "{Key} from {Provider} overrides the connection string in the folder that {Setting} names. That provider may have read it from "
+        + "appsettings.json. To use the folder's servers, move the key to appsettings.Development.json or remove it")]
+    public static partial void SettingsDirectoryOverridden(this ILogger logger, string key, string provider, string setting);
 }

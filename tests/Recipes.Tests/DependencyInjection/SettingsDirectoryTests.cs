@@ -4,6 +4,8 @@ using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
@@ -220,10 +222,85 @@ public sealed class SettingsDirectoryTests : IDisposable
         Assert.Contains("several clients", Assert.Throws<OptionsValidationException>(() => OptionsOf(builder, "keyed")).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [MemberData(nameof(Overloads))]
+    public void A_provider_of_unknown_kind_that_overrides_the_address_is_named_in_a_warning(string overload)
+    {
+        HostApplicationBuilder builder = Builder(Address(Development));
+        Wrap(builder);
+
+        (string address, string[] warnings) = Start(builder, overload);
+
+        Assert.Equal(Development, address);
+        Assert.Matches($"ConnectionStrings:.* from {nameof(WrappingProvider)} .* {Setting}", Assert.Single(warnings));
+    }
+
+    [Theory]
+    [InlineData("no address", Production)]
+    [InlineData("same address", Production)]
+    [InlineData("no folder", Development)]
+    [InlineData("later argument", "other")]
+    [InlineData("wrapped variable", "variable.invalid")]
+    [InlineData("code", "code")]
+    [InlineData("embedded server", "")]
+    public void A_wrapping_provider_causes_no_warning_if_the_address_is_the_intended_one(string use, string expected)
+    {
+        string prefix = $"TEST_{Guid.NewGuid():N}_";
+        string variable = $"{prefix}ConnectionStrings__Coordination";
+        HostApplicationBuilder builder = Builder(use == "no address" ? "{}" : Address(use == "same address" ? Production : Development));
+        Environment.SetEnvironmentVariable(variable, use == "wrapped variable" ? expected : null);
+        builder.Configuration.AddEnvironmentVariables(prefix);
+        Wrap(builder);
+        if (use == "no folder")
+            builder.Configuration.AddCommandLine([$"{Setting}="]);
+        if (use == "later argument")
+            builder.Configuration.AddCommandLine([$"ConnectionStrings:Coordination={expected}"]);
+        if (use == "code")
+            builder.Services.Configure<CoordinationOptions>(options => options.ConnectionString = expected);
+        if (use == "embedded server")
+            builder.Services.AddEmbeddedCoordinationServer();
+
+        (string address, string[] warnings) = Start(builder, "default");
+        Environment.SetEnvironmentVariable(variable, null);
+
+        Assert.Equal(expected, address);
+        Assert.Empty(warnings);
+    }
+
+    private static string Address(string value) => $$"""{ "ConnectionStrings": { "Coordination": "{{value}}", "zk": "{{value}}" } }""";
+
+    /// <summary>Hides all sources behind one provider, as libraries that resolve placeholders do.</summary>
+    private static void Wrap(HostApplicationBuilder builder)
+    {
+        IConfigurationSource[] sources = [.. builder.Configuration.Sources];
+        builder.Configuration.Sources.Clear();
+        builder.Configuration.Sources.Add(new Wrapper(sources));
+    }
+
+    /// <summary>Creates the client, which does not connect yet.</summary>
+    private (string Address, string[] Warnings) Start(HostApplicationBuilder builder, string overload)
+    {
+        File.WriteAllText(Settings, Address(Production));
+        FakeLogCollector log = new();
+        builder.Logging.AddProvider(new FakeLoggerProvider(log));
+        builder.Environment.EnvironmentName = Environments.Development;
+        object? key = Register(builder, overload).ServiceKey;
+        using IHost host = builder.Build();
+        _ = host.Services.GetRequiredKeyedService<ICoordinationClient>(key);
+        return (host.Services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key as string).ConnectionString, log.Problems());
+    }
+
     private static CoordinationOptions OptionsOf(HostApplicationBuilder builder, string overload = "default")
     {
+        ICoordinationBuilder client = Register(builder, overload);
+        using IHost host = builder.Build();
+        return host.Services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(client.ServiceKey as string);
+    }
+
+    private static ICoordinationBuilder Register(HostApplicationBuilder builder, string overload)
+    {
         string own = builder.Configuration.GetConnectionString("Coordination")!;
-        ICoordinationBuilder client = overload switch
+        return overload switch
         {
             "section" => builder.Services.AddCoordination(builder.Configuration.GetSection("Coordination")),
             "string" => builder.AddCoordination(own),
@@ -234,8 +311,6 @@ public sealed class SettingsDirectoryTests : IDisposable
             "twice" => builder.Services.AddCoordination(static _ => { }).Services.AddCoordination(),
             _ => builder.AddCoordination(),
         };
-        using IHost host = builder.Build();
-        return host.Services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(client.ServiceKey as string);
     }
 
     private string InFolder(string file) => Path.Combine(Folder, file);
@@ -246,5 +321,18 @@ public sealed class SettingsDirectoryTests : IDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = _root.Path, EnvironmentName = Environments.Staging });
         builder.Configuration.AddJsonFile(_root.Combine("appsettings.json")).AddCommandLine([$"{Setting}={Folder}", $"COORDINATION_SERVER={Development}"]);
         return builder;
+    }
+
+    private sealed class Wrapper(IConfigurationSource[] sources) : IConfigurationSource
+    {
+        public IConfigurationProvider Build(IConfigurationBuilder builder) =>
+            new WrappingProvider(new([.. sources.Select(source => source.Build(builder))]));
+    }
+
+    private sealed class WrappingProvider(ConfigurationRoot inner) : ConfigurationProvider, IDisposable
+    {
+        public override void Load() => Data = inner.AsEnumerable().Where(static pair => pair.Value is not null).ToDictionary(StringComparer.OrdinalIgnoreCase);
+
+        public void Dispose() => inner.Dispose();
     }
 }
