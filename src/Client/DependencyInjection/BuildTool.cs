@@ -15,7 +15,7 @@ public sealed class BuildTool
     internal static readonly AsyncLocal<BuildTool?> Simulated = new();
 
     private static readonly BuildTool? Detected =
-        BuildToolDetection.IsEntityFramework ? EntityFramework
+        BuildToolDetection.IsEntityFramework ? EntityFrameworkWith(Environment.GetCommandLineArgs().Skip(1))
         : BuildToolDetection.IsOpenApi ? OpenApi
         : null;
 
@@ -29,4 +29,32 @@ public sealed class BuildTool
 
     /// <summary>Gets a value indicating whether the tool acts on stored configuration, such as a database's connection string.</summary>
     public bool UsesConfiguration { get; }
+
+    /// <summary>
+    /// Gets a value indicating whether the tool changes what the configuration names, and must therefore load it as the application does.
+    /// This applies to <c>dotnet ef database update</c> and <c>database drop</c>, unless they have the <c>--connection</c> option.
+    /// </summary>
+    public bool RequiresConfiguration { get; private init; }
+
+    /// <param name="arguments">The arguments of <c>ef.dll</c>. Those after <c>--</c> belong to the application.</param>
+    internal static BuildTool EntityFrameworkWith(IEnumerable<string> arguments)
+    {
+        string[] own = [.. arguments.TakeWhile(static argument => argument != "--")];
+
+        // No option that can precede the command has a value.
+        string command = string.Join(' ', own.Where(static argument => !argument.StartsWith('-')).Take(2));
+        bool changesDatabase = command.ToUpperInvariant() is "DATABASE UPDATE" or "DATABASE DROP";
+        return changesDatabase && string.IsNullOrEmpty(ConnectionIn(own))
+            ? new(EntityFramework.Name, usesConfiguration: true) { RequiresConfiguration = true }
+            : EntityFramework;
+    }
+
+    private static string? ConnectionIn(string[] arguments) => arguments
+        .Select((argument, i) => argument.Split([':', '='], 2) switch
+        {
+            ["--connection", var value] => value,
+            ["--connection"] => arguments.ElementAtOrDefault(i + 1),
+            _ => null,
+        })
+        .FirstOrDefault(static value => value is not null);
 }

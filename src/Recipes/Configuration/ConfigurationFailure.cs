@@ -34,7 +34,11 @@ internal static class ConfigurationFailure
     };
 
     /// <summary>Returns advice on the settings that would let the application start although a required source failed to load.</summary>
-    public static string HowToStartAnyway(CoordinationConfigurationSource source) => source.FallbackFile is { } file
+    public static string HowToStartAnyway(CoordinationConfigurationSource source) => source.Registration.Tool is { } tool
+        ? $"The local settings may name another database, so {tool.Name} does not use them. To name one yourself, run 'database update --connection'."
+        : HowToStartTheApplication(source);
+
+    private static string HowToStartTheApplication(CoordinationConfigurationSource source) => source.FallbackFile is { } file
         ? $"The fallback file '{file}' is missing, empty or unreadable; it is written after a successful load. "
             + $"To start without values, set {nameof(source.Optional)}."
         : $"To start without values, set {nameof(source.Optional)}. "

@@ -245,7 +245,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     private void StartWithout(Exception failure)
     {
-        if (FileValues is null && !Source.Optional && Registration.Tool is null)
+        if (FileValues is null && !Source.Optional && !Registration.AcceptsLocalSettings)
         {
             _loader.Dispose();
             throw new InvalidOperationException(

@@ -9,7 +9,11 @@ if (builder.Configuration.GetValue<bool>("Embedded"))
 if (builder.Configuration.GetValue<bool>("Member"))
     builder.Services.AddCoordinationServer(options => (options.DataDirectory, options.Port) = (Path.Combine(files, "data"), 0));
 builder.AddCoordination()
-    .AddConfiguration("/config", source => source.FallbackFile = Path.Combine(files, "fallback.json"))
+    .AddConfiguration("/config", source =>
+    {
+        source.FallbackFile = Path.Combine(files, "fallback.json");
+        source.LoadImmediately = builder.Configuration.GetValue<bool>("LoadImmediately");
+    })
     .AddLiveOptions<Prices>("Prices")
     .AddElectedService<Leader>("/leader")
     .AddScheduledJob("cleanup", TimeSpan.FromSeconds(1), static (_, _) => Task.CompletedTask)

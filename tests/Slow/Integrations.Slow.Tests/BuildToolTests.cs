@@ -57,6 +57,34 @@ public sealed class BuildToolTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(Setup.Running, "update", "stored.db")]
+    [InlineData(Setup.Down, "update", null)]
+    [InlineData(Setup.Down, "drop --force", null)]
+    [InlineData(Setup.MissingCertificate, "update", null)]
+    [InlineData(Setup.Down, "update --connection", "named.db")]
+    [InlineData(Setup.Embedded, "update", "local.db")]
+    public async Task Dotnet_ef_changes_only_the_database_that_the_application_would_use(Setup setup, string command, string? expected)
+    {
+        using var databases = new TempDirectory();
+        await using CoordinationClient client = TestClient.Create(_server.ConnectionString);
+        await client.CreateOrSetAsync("/config/ConnectionStrings/Db", Database("stored.db"));
+        await RunAsync(setup, "tool", "restore");
+        string[] connection = command.EndsWith("--connection", StringComparison.Ordinal) ? [Database("named.db")] : [];
+
+        ProcessResult result = await TryRunAsync(setup,
+        [
+            "ef", "--no-build", "database", .. command.Split(' '), .. connection, "--configuration", Configuration,
+            "--", $"ConnectionStrings:Db={Database("local.db")}", $"LoadImmediately={setup != Setup.Embedded}",
+        ]);
+
+        Assert.True((result.ExitCode == 0) == (expected is not null), result.Everything);
+        Assert.True(result.Everything.Contains("Cannot load configuration", StringComparison.Ordinal) == (expected is null), result.Everything);
+        Assert.Equal(expected, Path.GetFileName(Directory.GetFiles(databases.Path, "*.db").SingleOrDefault()));
+
+        string Database(string name) => $"Data Source={databases.Combine(name)}";
+    }
+
+    [Theory]
     [MemberData(nameof(Setups))]
     public async Task OpenAPI_generation_never_connects(Setup setup)
     {
@@ -72,6 +100,13 @@ public sealed class BuildToolTests : IAsyncLifetime
     }
 
     private async Task<string> RunAsync(Setup setup, params string[] arguments)
+    {
+        ProcessResult result = await TryRunAsync(setup, arguments);
+        Assert.True(result.ExitCode == 0, result.Everything);
+        return result.Everything;
+    }
+
+    private async Task<ProcessResult> TryRunAsync(Setup setup, string[] arguments)
     {
         _proxy.RefusesConnections = setup is Setup.Down or Setup.Member;
         ProcessResult result = await ProcessRunner.RunAsync("dotnet", arguments, new()
@@ -89,8 +124,7 @@ public sealed class BuildToolTests : IAsyncLifetime
                 ["Coordination__Tls__CertificateFile"] = setup == Setup.MissingCertificate ? _files.Combine("shop.pem") : null,
             },
         });
-        Assert.True(result.ExitCode == 0, result.Everything);
         Assert.Empty(Directory.GetFileSystemEntries(_files.Path));
-        return result.Everything;
+        return result;
     }
 }

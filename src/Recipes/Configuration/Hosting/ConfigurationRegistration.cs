@@ -29,6 +29,9 @@ internal sealed class ConfigurationRegistration
 
     public BuildTool? Tool { get; } = BuildTool.Current;
 
+    /// <summary>Whether a build tool continues with the local settings where the application would fail to start.</summary>
+    public bool AcceptsLocalSettings { get; set; } = BuildTool.Current is { RequiresConfiguration: false };
+
     /// <summary>Why a build tool does not ask a server, or null.</summary>
     public Exception? Offline { get; set; }
 
@@ -46,7 +49,7 @@ internal sealed class ConfigurationRegistration
     /// <summary>Returns how long the first load can block.</summary>
     public TimeSpan FirstTimeout(TimeSpan configured)
     {
-        if (Tool is not null)
+        if (AcceptsLocalSettings)
             return configured < BriefTimeout ? configured : BriefTimeout;
         return HasTemporaryServer && configured < TestTimeout ? TestTimeout : configured;
     }

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
@@ -34,6 +35,10 @@ internal static class HostClient
             registration.Offline = new InvalidOperationException(server is null
                 ? "No server is configured. Set ConnectionStrings:Coordination to use one."
                 : "A build tool does not open the data of an embedded server.");
+
+            // A developer's embedded server is never available to a tool, and the local settings name that developer's database.
+            if (server is not null && services.GetService<IHostEnvironment>()?.IsDevelopment() == true)
+                (registration.AcceptsLocalSettings, registration.Immediate) = (true, null);
             return null;
         }
 
