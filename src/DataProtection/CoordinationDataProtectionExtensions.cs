@@ -18,8 +18,9 @@ public static class CoordinationDataProtectionExtensions
     /// restart does not sign users out.
     /// </summary>
     /// <remarks>
-    /// By default, only the ACL of the znodes protects the keys. Configure the client with credentials and
-    /// <see cref="DefaultAccess.Creator"/>, or encrypt the keys with one of the <c>ProtectKeysWith...</c> methods.
+    /// By default, only the ACL of the znodes protects the keys. <c>coordination app add</c> closes the application's root to other
+    /// applications. Without it, configure the client with credentials and <see cref="DefaultAccess.Creator"/>. To encrypt the keys, use
+    /// one of the <c>ProtectKeysWith...</c> methods.
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="path">The path of the znode under which the keys are stored.</param>

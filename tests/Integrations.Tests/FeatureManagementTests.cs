@@ -6,7 +6,7 @@ using Microsoft.FeatureManagement;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>Runs the examples of docs/integrations/feature-management.md.</summary>
+/// <summary>Checks the flag and the filter of docs/integrations/feature-management.md.</summary>
 public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
     [Fact]

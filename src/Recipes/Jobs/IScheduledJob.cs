@@ -12,7 +12,10 @@ public interface IScheduledJob
     /// A token that is canceled when the lock is lost, or <see cref="ScheduledJobOptions.GracePeriod"/> after the host begins to stop. The
     /// occurrence is then repeated, even if this method returns normally.
     /// </param>
-    /// <returns>A task that represents the work. If it fails, the error is recorded and the occurrence is not repeated.</returns>
+    /// <returns>
+    /// A task that represents the work. If it fails, the error is recorded and the occurrence is retried up to
+    /// <see cref="ScheduledJobOptions.MaxRetries"/> times. By default, it is not retried.
+    /// </returns>
     Task RunAsync(ScheduledJobContext context, CancellationToken cancellationToken);
 }
 

@@ -185,7 +185,7 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Empty(Read("dataDir=/d\n", null, new Hashtable { [name] = value }).Warnings);
 
     [Theory]
-    [InlineData("ZOOKEEPER_FLUSHDELAY", "20", "this setting has no effect: an fsync is never delayed to fill a batch")]
+    [InlineData("ZOOKEEPER_FLUSHDELAY", "20", "this setting has no effect: writes that arrive during one fsync form the next batch")]
     public void Environment_variable_without_effect_causes_a_warning(string name, string value, string expected) =>
         Assert.StartsWith(
             $"environment {name}: {expected}", Assert.Single(Read("dataDir=/d\n", null, new Hashtable { [name] = value }).Warnings), StringComparison.Ordinal);
@@ -209,7 +209,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("flushDelay=20", "'flushDelay' has no effect: an fsync is never delayed to fill a batch")]
+    [InlineData("flushDelay=20", "'flushDelay' has no effect: writes that arrive during one fsync form the next batch")]
     [InlineData("snapshot.compression.method=gz", "'snapshot.compression.method' has no effect: snapshots are always written uncompressed")]
     [InlineData("zookeeper.nio.numWorkerThreads=8", "'zookeeper.nio.numWorkerThreads' has no effect: this server has no such thread pools")]
     public void Ignored_setting_causes_a_warning_that_says_what_the_server_does_instead(string line, string expected) =>

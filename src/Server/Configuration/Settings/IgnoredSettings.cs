@@ -19,7 +19,9 @@ internal static class IgnoredSettings
     private const string Login = "the server verifies Kerberos tickets with its key table and never logs in to the KDC";
     private const string NotInApache = "Apache ZooKeeper does not read it either";
     private const string Tests = "it is only for Apache ZooKeeper's own tests";
-    private const string Batches = "an fsync is never delayed to fill a batch; writes that arrive during one fsync form the next batch";
+    private const string Batches =
+        "writes that arrive during one fsync form the next batch; only a contended lock can delay a write, by about 2 ms";
+
     private const string Throttler = "a request is read only when it can be processed, so it never goes stale in a queue";
 
     // Marks both values of a Boolean setting as harmless, so that neither causes a warning.
