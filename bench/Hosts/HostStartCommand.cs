@@ -28,6 +28,11 @@ internal static class HostStartCommand
         var releases = new Argument<string[]>("releases") { Description = "Versions to compare with, which eng/build-release.sh has built." };
         (Option<int> runs, Option<bool> markdown) = (CommonOptions.Runs(11), CommonOptions.Markdown());
         var command = new Command("host-start", "Measure what live configuration adds to an application's start.") { releases, runs, markdown };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(markdown) is { Implicit: false } && result.GetResult(releases) is { Tokens.Count: > 0 })
+                result.AddError("--markdown cannot be combined with releases, because the manual shows only the current build.");
+        });
         command.SetAction(async (arguments, _) =>
         {
             DirectoryInfo directory = Directory.CreateTempSubdirectory("coordination-bench-host-");
