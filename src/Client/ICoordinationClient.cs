@@ -167,6 +167,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Waits until the connected server has applied everything that the leader had committed when the request reached it.
     /// </summary>
+    /// <remarks>To read the latest value, prefer <c>TryGetLinearizableAsync</c>, which also guarantees that on Apache ZooKeeper.</remarks>
     /// <param name="path">Any valid path. It does not affect the result.</param>
     /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
     /// <returns>A task that completes when the server has caught up.</returns>
@@ -190,6 +191,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// Watches a znode for creation, changes and deletion. The stream emits the current state on subscription and then newer states. It can
     /// skip intermediate states, but always delivers the latest.
     /// </summary>
+    /// <remarks>Prefer <c>WatchAsync</c> with <c>await foreach</c>, unless you need Rx operators.</remarks>
     /// <param name="path">The path of the znode. The znode does not have to exist.</param>
     /// <returns>
     /// A stream that continues across reconnects. It reports <see cref="Freshness.Suspended"/> when the connection is lost and
@@ -198,6 +200,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     IObservable<ZnodeView> Observe(ZnodePath path);
 
     /// <summary>Watches the list of a znode's children.</summary>
+    /// <remarks>Prefer <c>WatchChildrenAsync</c> with <c>await foreach</c>, unless you need Rx operators.</remarks>
     /// <param name="path">The path of the parent. The znode does not have to exist.</param>
     /// <returns>A stream that behaves like the one returned by <see cref="Observe"/>.</returns>
     IObservable<ChildrenView> ObserveChildren(ZnodePath path);
@@ -205,6 +208,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Watches a subtree. The stream first emits every existing znode, and then each change with the state before and after it.
     /// </summary>
+    /// <remarks>Prefer <c>WatchTreeAsync</c> with <c>await foreach</c>, unless you need Rx operators.</remarks>
     /// <param name="root">The root of the subtree. The znode does not have to exist.</param>
     /// <param name="options">The depth and buffer size, or <see langword="null"/> to use the defaults.</param>
     /// <returns>

@@ -12,6 +12,7 @@ public static class CoordinationDistributedLockAdapterExtensions
     /// <see cref="IDistributedReaderWriterLockProvider"/> and <see cref="IDistributedSemaphoreProvider"/>.
     /// </summary>
     /// <remarks>
+    /// Use the adapter for existing code. For new code, prefer the locks of Coordination.Recipes.
     /// The providers take precedence over earlier registrations of these interfaces. They use the base path and options of <c>AddLocks</c>.
     /// A keyed builder registers them under its key.
     /// </remarks>

@@ -30,6 +30,9 @@ public static class CoordinationHostingExtensions
     /// Registers a client for a named connection string, with a health check, tracing and metrics. Other <see cref="CoordinationOptions"/>
     /// are bound from the configuration section <c>Coordination:&lt;name&gt;</c>.
     /// </summary>
+    /// <remarks>
+    /// Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless the connection string has another name, as with Aspire.
+    /// </remarks>
     /// <param name="builder">The host application builder.</param>
     /// <param name="connectionName">The name of an entry in the <c>ConnectionStrings</c> section.</param>
     /// <param name="configure">An optional callback that changes the settings after they are read from configuration.</param>

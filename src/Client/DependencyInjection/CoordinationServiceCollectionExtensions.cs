@@ -15,6 +15,7 @@ public static class CoordinationServiceCollectionExtensions
 {
     /// <summary>Registers a client that takes its settings from the application's configuration, or connects to an embedded server.</summary>
     /// <remarks>
+    /// Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless you have only the services or the client package.
     /// Options are bound from the <c>Coordination</c> section. Of <c>ConnectionStrings:Coordination</c> and the section's connection string,
     /// the one from the later configuration source is used. If an in-process server is registered as <see cref="ICoordinationEndpoint"/>,
     /// the client connects to it and ignores the settings that are meant for the configured servers.
@@ -26,6 +27,7 @@ public static class CoordinationServiceCollectionExtensions
         Add(services, null, static options => ConventionalOptions.AddTo(options.Services));
 
     /// <summary>Registers a client for a connection string.</summary>
+    /// <remarks>Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless the container has no configuration.</remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="connectionString">The servers and an optional chroot. See <see cref="CoordinationOptions.ConnectionString"/>.</param>
     /// <returns>A builder for adding recipes, health checks and callbacks to the client.</returns>
@@ -36,6 +38,7 @@ public static class CoordinationServiceCollectionExtensions
     }
 
     /// <summary>Registers a client whose options are set by a callback.</summary>
+    /// <remarks>Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless you set all options in code.</remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A callback that sets the options.</param>
     /// <returns>A builder for adding recipes, health checks and callbacks to the client.</returns>
@@ -46,6 +49,7 @@ public static class CoordinationServiceCollectionExtensions
     }
 
     /// <summary>Registers a client whose options are bound from configuration.</summary>
+    /// <remarks>Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless the options are in another section.</remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="section">The configuration section to bind to <see cref="CoordinationOptions"/>.</param>
     /// <returns>A builder for adding recipes, health checks and callbacks to the client.</returns>

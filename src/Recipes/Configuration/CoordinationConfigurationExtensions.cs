@@ -6,6 +6,9 @@ namespace Microsoft.Extensions.Configuration;
 public static class CoordinationConfigurationExtensions
 {
     /// <summary>Adds a configuration source that reads a znode subtree and reloads when it changes.</summary>
+    /// <remarks>
+    /// In a host, prefer <c>builder.AddCoordination().AddConfiguration(path)</c>, which shares the session and reports its rollout status.
+    /// </remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="connectionString">The server list, optionally followed by a chroot.</param>
     /// <param name="root">The path of the subtree to read.</param>

@@ -8,6 +8,7 @@ public static class CoordinationHostBuilderExtensions
 {
     /// <summary>Registers the client and <see cref="Coordination.Recipes.IDistributedLockProvider"/>.</summary>
     /// <remarks>
+    /// This is the recommended way to register the client.
     /// The client connects to the embedded server if one is registered. Otherwise it uses <c>ConnectionStrings:Coordination</c> or
     /// <c>Coordination:ConnectionString</c>, whichever the later source sets. Its other options are bound from the <c>Coordination</c> section.
     /// </remarks>
@@ -21,6 +22,7 @@ public static class CoordinationHostBuilderExtensions
 
     /// <summary>Registers the client for a connection string, and <see cref="Coordination.Recipes.IDistributedLockProvider"/>.</summary>
     /// <remarks>
+    /// Prefer <c>builder.AddCoordination()</c>, unless you have the address in code.
     /// The other options are bound from the <c>Coordination</c> section. The connection string takes precedence over a configured one. An
     /// embedded server replaces it only if it is a value from the host's configuration.
     /// </remarks>

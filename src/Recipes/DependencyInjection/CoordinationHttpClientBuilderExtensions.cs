@@ -11,6 +11,8 @@ public static class CoordinationHttpClientBuilderExtensions
     /// it. If the instance is unreachable, the request goes to another one. Requires <c>AddServiceDirectory()</c>.
     /// </summary>
     /// <remarks>
+    /// Prefer <c>AddServiceDiscovery()</c> from Coordination.ServiceDiscovery, unless you need a load-balancing strategy or circuit
+    /// breakers.
     /// <c>http://orders</c> and <c>https://orders</c> are also routed, unless the host contains a dot or has a port.
     /// <c>http://_grpc.orders</c> is routed to the endpoint named <c>grpc</c>. The connect timeout is 5 seconds unless the primary handler
     /// sets <see cref="SocketsHttpHandler.ConnectTimeout"/>. A primary handler of another type must enforce its own connect timeout;

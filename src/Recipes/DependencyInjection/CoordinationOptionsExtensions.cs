@@ -14,7 +14,10 @@ public static class CoordinationOptionsExtensions
     /// Ensures that each options object from <c>IOptionsMonitor</c>, <c>IOptionsSnapshot</c> or <c>IOptions</c> is bound from a single
     /// snapshot of the znodes. Also forwards the configuration source's log messages to the application's log when the host starts.
     /// </summary>
-    /// <remarks>If the application has its own <see cref="IOptionsFactory{TOptions}"/>, that factory stays in use.</remarks>
+    /// <remarks>
+    /// Prefer <c>AddConfiguration</c> with <c>AddLiveOptions</c>. Call this method only for a source that you add to a configuration
+    /// builder. If the application has its own <see cref="IOptionsFactory{TOptions}"/>, that factory stays in use.
+    /// </remarks>
     /// <param name="services">The service collection to add to.</param>
     /// <returns>The same service collection, so that calls can be chained.</returns>
     public static IServiceCollection AddCoordinationLiveOptions(this IServiceCollection services)

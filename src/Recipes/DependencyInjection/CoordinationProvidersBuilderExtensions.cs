@@ -13,10 +13,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// </remarks>
 public static class CoordinationProvidersBuilderExtensions
 {
-    /// <summary>
-    /// Registers <see cref="IElectionProvider"/>, which creates leader latches. To run a background service only on the leader,
-    /// <c>AddElectedService</c> is sufficient.
-    /// </summary>
+    /// <summary>Registers <see cref="IElectionProvider"/>, which creates leader latches.</summary>
+    /// <remarks>Prefer <c>AddElectedService</c>, unless you join elections at run time.</remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="basePath">The parent path of elections that are created by name.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
@@ -57,6 +55,10 @@ public static class CoordinationProvidersBuilderExtensions
         builder.AddProvider<IQueueProvider>(basePath, static (context, path) => new QueueProvider(context, path));
 
     /// <summary>Registers <see cref="IJobLeaseProvider"/>.</summary>
+    /// <remarks>
+    /// Prefer <c>AddScheduledJob</c>, with <c>@manual</c> for work that starts on demand. Use a job lease if the caller must do the work
+    /// itself, or if runs need a minimum interval.
+    /// </remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="basePath">The parent path of job leases that are created by name.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>

@@ -19,6 +19,7 @@ public interface IDistributedLock
     string Name { get; }
 
     /// <summary>Tries to acquire the lock within the timeout. If the call does not return a handle, its znode is deleted.</summary>
+    /// <remarks>Prefer <c>RunAsync</c> on <see cref="IDistributedLockProvider"/>, which cancels your work if the lock is lost.</remarks>
     /// <param name="timeout">
     /// The maximum time to wait, or <see cref="Timeout.InfiniteTimeSpan"/> to wait indefinitely. The default, zero, makes one attempt
     /// without waiting for other holders.
@@ -30,6 +31,7 @@ public interface IDistributedLock
     ValueTask<IDistributedLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default);
 
     /// <summary>Acquires the lock. If the call does not return a handle, its znode is deleted.</summary>
+    /// <remarks>Prefer <c>RunAsync</c> on <see cref="IDistributedLockProvider"/>, which cancels your work if the lock is lost.</remarks>
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>
