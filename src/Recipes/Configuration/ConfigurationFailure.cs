@@ -39,7 +39,7 @@ internal static class ConfigurationFailure
         : HowToStartTheApplication(source);
 
     private static string HowToStartTheApplication(CoordinationConfigurationSource source) => source.FallbackFile is { } file
-        ? $"The fallback file '{file}' is missing, empty or unreadable; it is written after a successful load. "
+        ? $"The fallback file '{file}' is missing, empty or unreadable; it is written after a successful load, once ValidateOnStart has passed. "
             + $"To start without values, set {nameof(source.Optional)}."
         : $"To start without values, set {nameof(source.Optional)}. "
             + $"To keep the last loaded values for later starts, set {nameof(source.FallbackFile)}.";

@@ -51,13 +51,15 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
 
         // During a change, a setup step can fail before the step that reads the configuration.
         bool usesConfiguration = attempt.Reads.Last is not null || (attempt.MayBeTransient && ChangeWorker.IsCurrentThread);
+        object? options = attempt.Options;
         if (usesConfiguration && guards.Configuration is not null)
-            return (TOptions)guards.Of(typeof(TOptions), name ?? Options.DefaultName).Resolve(this, attempt);
-        if (attempt.Error is not null)
+            options = guards.Of(typeof(TOptions), name ?? Options.DefaultName).Resolve(this, attempt);
+        else if (attempt.Error is not null)
             ExceptionDispatchInfo.Throw(attempt.Error);
+        guards.OnRead(typeof(TOptions), name ?? Options.DefaultName, this, attempt);
         if (DotNetInternals.IsStartupList(typeof(TOptions)) && guards.Configuration is not null)
-            guards.OnStarting(DotNetInternals.GuardsOf(attempt.Options!, guards));
-        return (TOptions)attempt.Options!;
+            guards.OnStarting(DotNetInternals.GuardsOf(options!, guards));
+        return (TOptions)options!;
     }
 
     private sealed class AllSteps(OptionsGuards guards, IEnumerable<IConfigureOptions<TOptions>> first, IEnumerable<IPostConfigureOptions<TOptions>> last)

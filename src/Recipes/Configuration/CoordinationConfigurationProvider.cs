@@ -191,15 +191,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         _ = _worker.RunAsync();
     }
 
-    /// <summary>Discards the values of an optional source that live options rejected at startup, unless they have changed since.</summary>
+    /// <summary>Discards the values of an optional source that live options rejected at startup.</summary>
     /// <param name="rejection">The reason for the rollout report. It must not contain a configuration value.</param>
-    public void RejectFirstLoad(ConfigurationValues rejected, Exception reason, string rejection)
+    public void RejectFirstLoad(Exception reason, string rejection)
     {
         lock (_gate)
         {
-            if (Values != rejected)
-                return;
-
             _progress.Reject(rejection);
             MoveTo(State.FallingBack(file: null, reason), notify: true);
             AnnounceStartWithout(reason);

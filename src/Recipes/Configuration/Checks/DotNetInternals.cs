@@ -54,11 +54,13 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
         .Where(static rule => rule.GetType().Name is "DataAnnotationValidateOptions`1" or "DataAnnotationValidateOptionsRegistration`1")
         .Any(rule => rule.GetType().GenericTypeArguments[0] == options && (rule.GetType().GetProperty("Name")?.GetValue(rule) as string ?? name) == name);
 
-    /// <summary>Returns the options type of each <c>ValidateOnStart</c> call that can depend on stored values. It creates no service.</summary>
-    public IEnumerable<Type> TypesValidatedOnStart() => registered
-        .Where(static service => !service.IsKeyedService && service.ServiceType.GenericTypeArguments is [var list] && IsStartupList(list))
-        .SelectMany(static step => step.ImplementationFactory?.Target?.GetType().GenericTypeArguments.SelectMany(static used => used.GenericTypeArguments).Take(1) ?? [])
-        .Where(CanReadStoredValues);
+    /// <summary>Returns the options of each <c>ValidateOnStart</c> call that can depend on stored values. It creates no service.</summary>
+    public IEnumerable<(Type Type, string Name)> ValidatedOnStart() =>
+        from step in registered
+        where !step.IsKeyedService && step.ServiceType.GenericTypeArguments is [var list] && IsStartupList(list)
+        from type in step.ImplementationFactory?.Target?.GetType().GenericTypeArguments.SelectMany(static used => used.GenericTypeArguments).Take(1) ?? []
+        where CanReadStoredValues(type)
+        select (type, NameIn(step.ImplementationFactory!));
 
     /// <summary>Gives <c>ValidateOnStart</c> the standard factories. Version 11 runs asynchronous validators only with exactly that type.</summary>
     public IEnumerable<IConfigureOptions<TOptions>> WithStandardFactories<TOptions>(IEnumerable<IConfigureOptions<TOptions>> setups)
@@ -74,6 +76,14 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
     }
 
     public object? GetService(Type serviceType) => services.GetService(serviceType) is var service && service is IOptionsSetup setup ? setup.ForStartup : service;
+
+    /// <summary>Version 10 captures the options builder, and version 11 its name. Native AOT may show neither.</summary>
+    private static string NameIn(Delegate step) => CapturedBy(step).OfType<Delegate>().SelectMany(CapturedBy)
+        .Select(static value => value.GetType().Name == "OptionsBuilder`1" ? value.GetType().GetProperty("Name")?.GetValue(value) : value)
+        .OfType<string>().FirstOrDefault(Options.DefaultName);
+
+    private static IEnumerable<object> CapturedBy(Delegate code) =>
+        code.Target?.GetType().GetFields().Select(captured => captured.GetValue(code.Target)).OfType<object>() ?? [];
 
     /// <summary>Every host validates a placeholder for its metrics, the client's options and those of the recipes, which are rarely bound.</summary>
     private bool CanReadStoredValues(Type options) => options.Assembly == typeof(LockOptions).Assembly

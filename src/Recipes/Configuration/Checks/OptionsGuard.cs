@@ -202,8 +202,9 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
         // Removing a key is no mistake, but an invalid value in the same change is one.
         bool hasInvalidValue = !attempt.MayBeTransient && good?.UsesKeyRemovedIn(attempt) == true && Run(setup, good.WithoutKeysRemovedIn(attempt)).Error is null;
+        string consequence = hasInvalidValue ? $" A key was removed too, so {Label} cannot use its last valid values." : "";
         if (preventsStart || !attempt.MayBeTransient || retries)
-            Record(new(attempt, ReasonOf(setup, attempt, earlier: null), preventsStart || hasInvalidValue));
+            Record(new(attempt, ReasonOf(setup, attempt, earlier: null) + consequence, preventsStart || hasInvalidValue));
 
         // A host cannot even report an error without loggers, so they skip the stored keys that they cannot read.
         OptionsAttempt rest = attempt;

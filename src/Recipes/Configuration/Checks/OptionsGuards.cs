@@ -16,6 +16,9 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
 
     private readonly ConcurrentDictionary<Instance, OptionsGuard> _guards = new();
 
+    /// <summary>Until the host has started: the options of <c>ValidateOnStart</c>, each with the run that last gave the application an object.</summary>
+    private readonly ConcurrentDictionary<Instance, OptionsAttempt?> _awaited = new();
+
     public DotNetInternals Internals { get; } = new(registered, services);
 
     /// <summary>The host's configuration. Without a host it is null, and only live options are guarded.</summary>
@@ -32,6 +35,8 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
     public ConditionalWeakTable<Exception, object?> Reported { get; } = [];
 
     public ICollection<OptionsGuard> All => _guards.Values;
+
+    public bool AwaitsValidation => _awaited.Any(awaited => awaited.Value is not { IsCurrent: true } && !Of(awaited.Key.Type, awaited.Key.Name).IsLive);
 
     public OptionsGuard Of(Type type, string name) => _guards.GetValueOrDefault(new(type, name))
         ?? (_guards.Count < Capacity ? _guards.GetOrAdd(new(type, name), new OptionsGuard(type, name, this)) : new(type, name, this));
@@ -51,14 +56,21 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
         yield return good?.Values ?? files;
     }
 
-    /// <summary>Returns whether the host will validate options other than live ones. Their names are unknown until then, so it assumes the default.</summary>
-    public bool ExpectValidation(LiveOptions[] live)
+    public void ExpectValidation()
     {
-        List<Type> types = [.. Internals.TypesValidatedOnStart()];
-        Array.ForEach(live, options => types.Remove(options.Guard.Type));
-        types.ForEach(type => Of(type, Options.DefaultName).ValidatesOnStart = true);
-        return types.Count > 0;
+        foreach ((Type type, string name) in Internals.ValidatedOnStart())
+            (Of(type, name).ValidatesOnStart, _awaited[new(type, name)]) = (true, null);
     }
+
+    /// <summary>A read runs the same validators as the start, which some hosts never reach. It does not run asynchronous ones.</summary>
+    public void OnRead(Type type, string name, IOptionsSetup setup, OptionsAttempt attempt)
+    {
+        Instance read = new(type, name);
+        if (_awaited.TryGetValue(read, out OptionsAttempt? last) && last is not { IsCurrent: true } && !setup.HasAsyncValidators && _awaited.TryUpdate(read, attempt, last))
+            Changed(false);
+    }
+
+    public void OnStarted() => _awaited.Clear();
 
     /// <summary>Receives the options of <c>ValidateOnStart</c>, before the host validates them.</summary>
     public void OnStarting(OptionsGuard[] validated)

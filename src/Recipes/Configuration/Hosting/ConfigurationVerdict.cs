@@ -5,6 +5,9 @@ namespace Coordination.Recipes;
 /// <summary>What the guards know about the configuration at one moment. The report, the health check and the fallback file all follow it.</summary>
 internal sealed class ConfigurationVerdict(OptionsGuards guards)
 {
+    /// <summary>Whether <c>ValidateOnStart</c> may yet reject the values. It is read first, so that no rejection in between is missed.</summary>
+    public bool IsProvisional { get; } = guards.AwaitsValidation;
+
     public OptionsFailure[] Failures { get; } = [.. guards.All.SelectMany(static guard => guard.Failures())];
 
     /// <summary>Omits the client's options, which can search the whole configuration without checking it.</summary>
@@ -12,9 +15,6 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         [.. guards.All.Where(static guard => guard.Type != typeof(CoordinationOptions)).SelectMany(static guard => guard.Successes)];
 
     public OptionsFailure[] Rejections => Array.FindAll(Failures, static failure => failure.IsRejection);
-
-    /// <summary>Whether <c>ValidateOnStart</c> may yet reject the values that the host was built with.</summary>
-    public bool IsProvisional { get; init; }
 
     public bool HasListenerFailed(CoordinationConfigurationProvider provider) => provider.ListenerError is { } thrown
         && new AggregateException(thrown).Flatten().InnerExceptions.Any(error => !guards.Reported.TryGetValue(error, out _));

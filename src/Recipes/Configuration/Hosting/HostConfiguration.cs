@@ -25,7 +25,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly OptionsGuards _guards = services.GetRequiredService<OptionsGuards>();
     private readonly CancellationTokenSource _stop = new();
     private IDisposable? _changes;
-    private volatile bool _awaitsValidation;
     private int _isRetrying;
 
     /// <summary>Use it only after the first load, because it creates the services of the options' setup code.</summary>
@@ -126,7 +125,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         try
         {
             LoadSources();
-            _awaitsValidation = _guards.ExpectValidation(Live);
+            _guards.ExpectValidation();
             if (StartingValues.RequireLiveOptions(_guards, Live) is { } invalid && BuildTool.Current is null)
                 throw invalid;
         }
@@ -181,7 +180,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     private void OnStarted()
     {
-        _awaitsValidation = false;
+        _guards.OnStarted();
         foreach (CoordinationConfigurationProvider provider in Providers)
             provider.Review();
     }
@@ -192,8 +191,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         if (ChangeWorker.IsCurrentThread || !Providers.Any(static provider => provider.IsBlocked))
             Array.ForEach(Live, static options => options.Refresh());
 
-        bool isProvisional = _awaitsValidation;
-        var verdict = new ConfigurationVerdict(_guards) { IsProvisional = isProvisional };
+        var verdict = new ConfigurationVerdict(_guards);
         if (ChangeWorker.IsCurrentThread && NeedsRetry(verdict) && Interlocked.Exchange(ref _isRetrying, 1) == 0)
             _ = RetryAsync(Providers.First().Source.Time);
         return verdict;

@@ -11,18 +11,15 @@ internal static class StartingValues
         {
             var verdict = new ConfigurationVerdict(guards);
             CoordinationConfigurationProvider? cause = guards.Providers()
-                .Where(static provider => UsesServer(provider) && provider.FileValues is null && provider.Source.Optional)
+                .Where(static provider => provider is { Registration.UsesHostClient: true, State.Origin: ConfigurationOrigin.Server, FileValues: null, Source.Optional: true })
                 .MaxBy(provider => (WorksWithout(provider, live), verdict.RejectionOf(provider) is not null));
             if (cause is null)
                 return error;
-            cause.RejectFirstLoad(cause.Values, error, verdict.RejectionOf(cause)?.Reason ?? ConfigurationRejection.SeeLog);
+            cause.RejectFirstLoad(error, verdict.RejectionOf(cause)?.Reason ?? ConfigurationRejection.SeeLog);
         }
 
         return null;
     }
-
-    private static bool UsesServer(CoordinationConfigurationProvider provider) =>
-        provider is { Registration.UsesHostClient: true, State.Origin: ConfigurationOrigin.Server };
 
     private static bool WorksWithout(CoordinationConfigurationProvider provider, LiveOptions[] live) =>
         live.All(options => options.Guard.WorksWith(new() { [provider] = ConfigurationValues.Empty }));

@@ -51,6 +51,7 @@ public sealed class EarlierValuesTests : HostFixture
         Assert.Equal(state, await ChangeAsync(change));
 
         Assert.ThrowsAny<Exception>(() => Current<Shop>(host));
+        Assert.Equal(state == RolloutState.Rejected, Log.Text().Contains("A key was removed too", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -98,6 +99,21 @@ public sealed class EarlierValuesTests : HostFixture
         Assert.Equal(("secret", HealthStatus.Degraded, null), (Current<Shop>(next).Key, await HealthAsync(next), ConfigurationOf(next)["Shop:Key"]));
 
         void Add(OptionsBuilder<Shop> options) => _ = isLive ? options.Services.AddCoordination().AddLiveOptions<Shop>("Shop") : (object)options.ValidateOnStart();
+    }
+
+    [Fact]
+    public async Task Before_the_host_starts_only_the_name_with_ValidateOnStart_outlives_a_deleted_key()
+    {
+        await File.WriteAllTextAsync(Fallback, """{"Shop:Key":"plain","Mail:Key":"validated"}""");
+        await StoreAsync("""{"Other":1}""");
+        using IHost host = Build(static options => options.Services.AddOptions<Shop>("mail").BindConfiguration("Mail").ValidateDataAnnotations().ValidateOnStart());
+
+        // The host creates its hosted services before it validates options.
+        Assert.Equal("validated", host.Services.GetRequiredService<IOptionsMonitor<Shop>>().Get("mail").Key);
+        Assert.Throws<OptionsValidationException>(() => Request(host));
+        await host.StartAsync();
+
+        Assert.Equal(HealthStatus.Degraded, await HealthAsync(host));
     }
 
     [Fact]
@@ -168,6 +184,29 @@ public sealed class EarlierValuesTests : HostFixture
         using IHost host = Build(static options => options.Services.AddCoordination().AddLiveOptions<Shop>("Shop"));
 
         Assert.Equal(("new", RolloutState.Applied), (Saved()["Db"], await SettledAsync()));
+    }
+
+    [Fact]
+    public async Task Host_that_never_starts_saves_the_values_that_all_its_ValidateOnStart_options_have_passed()
+    {
+        await File.WriteAllTextAsync(Fallback, """{"Db":"old"}""");
+        await StoreAsync("""{"Db":"new","Mail":{"Vat":1}}""");
+        using IHost host = BuildHost(
+            static builder => builder.Services
+                .AddOptions<Shop>("mail").BindConfiguration("Mail").Validate(static shop => shop.Vat < 100).ValidateOnStart().Services
+                .AddOptions<Shop>("library").ValidateOnStart(),
+            source => (source.FallbackFile, source.Layout, source.ReloadDelay, source.Time) = (Fallback, ConfigurationLayout.JsonDocument, TimeSpan.Zero, _time));
+        IOptionsFactory<Shop> factory = host.Services.GetRequiredService<IOptionsFactory<Shop>>();
+
+        factory.Create("mail");
+        await Task.Run(HostConfiguration.FindIn(ConfigurationOf(host)).Single().Review);
+        Assert.Equal("old", Saved()["Db"]);
+
+        factory.Create("library");
+        await UntilAsync(() => Saved()["Db"] == "new", "the values are saved");
+
+        await ChangeAsync("""{"Db":"unchecked","Mail":{"Vat":101}}""");
+        Assert.Equal("new", Saved()["Db"]);
     }
 
     private static Shop Request(IHost host)
