@@ -17,6 +17,7 @@ internal sealed class AppAddCommand : CliCommand
     private readonly Option<string[]> _identities = Repeatable("--identity", "subject|file", "Use this identity instead of issuing a certificate.");
     private readonly Option<string[]> _removed = Repeatable("--remove-identity", "subject|file", "End the access of one of its identities.");
     private readonly Option<string> _root = new("--root") { Description = "Adopt this existing znode as the root.", HelpName = "path" };
+    private readonly Option<bool> _adoptApps = AppsAdoption.Option();
     private readonly Option<bool> _reset = ZnodeOptions.Flag("--reset-acls", "Replace the ACLs from DefaultAccess=Creator with the root's.");
     private readonly Option<string[]> _guests = Repeatable("--share-with", "subject|file", "Another client that may use the root.");
     private readonly Option<string[]> _keepAccess = SharedZnodes.KeepAccessOption();
@@ -30,7 +31,7 @@ internal sealed class AppAddCommand : CliCommand
             "coordination app add orders --context ensemble/context.json", "coordination app add billing --service invoices --max-bytes 64MiB",
             "coordination app add shop --root /shop --identity shop.pem --reset-acls")
     {
-        AddAll([_name, _services, _count, _bytes, _identities, _removed, _root, _reset, _guests, _keepAccess]);
+        AddAll([_name, _services, _count, _bytes, _identities, _removed, _root, _adoptApps, _reset, _guests, _keepAccess]);
         AddAll([_skipUnreachable, _servers.Option, .. _folder.All]);
         AddYesOption();
     }
@@ -62,7 +63,10 @@ internal sealed class AppAddCommand : CliCommand
         if (hasQuota)
             await quotas.FindForChangeAsync(application.Root, cancellationToken);
 
-        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
+        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)))
+        {
+            Adoption = call.Get(_adoptApps) ? new(admin, application.Root) : null,
+        };
         ApplicationPlan plan = await ApplicationPlan.CreateAsync(admin, znodes, shared, call.Get(_reset), cancellationToken);
         await plan.ConfirmAsync(call, cancellationToken);
         await plan.ExecuteAsync(call, cancellationToken);

@@ -32,6 +32,8 @@ internal sealed class ApplicationPlan
         var plan = new ApplicationPlan(admin, znodes, shared) { _resetsAcls = resetsAcls };
         plan._consequences.AddRange(await shared.PlanAsync(cancellationToken));
         await plan.PlanRootAsync(cancellationToken);
+        foreach (ServiceAdoption service in znodes.NewServices())
+            plan._consequences.AddRange(await service.PlanAsync(cancellationToken));
         plan.PlanIdentities();
         return plan;
     }
@@ -49,6 +51,10 @@ internal sealed class ApplicationPlan
         if (AdoptsRoot)
             await _adoption!.CloseRootAsync(cancellationToken);
         await _shared.ApplyAsync(cancellationToken);
+
+        // No instance can create a service's znode by now. The record must not list a service before it is adopted.
+        foreach (ServiceAdoption service in _znodes.NewServices())
+            await service.ApplyAsync(cancellationToken);
 
         // The record names an identity until its access has ended, so that an interrupted command can be repeated.
         if (RemovedIdentities is [_, ..] removed)

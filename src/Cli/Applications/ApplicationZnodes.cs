@@ -19,6 +19,8 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
         .. admin.Own, .. admin.Roster.GrantRoot(application), .. Guests.Select(static guest => Identity.Grant(guest, Permissions.All)),
     ]);
 
+    private IReadOnlyList<Acl> ServiceAcl => AclEditor.Merge([.. admin.Own, .. Acl.ReadOnly, .. Grant(SharedZnodes.ReadAndWrite)]);
+
     private ZnodePath Record => ApplicationRegistry.RegistryPath / application.Name;
 
     private IEnumerable<ZnodePath> Services => application.Services.Select(ApplicationRegistry.ServicesPath.Child);
@@ -45,6 +47,13 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
         }
     }
 
+    /// <summary>Returns an adoption for each service that the application's record does not list yet.</summary>
+    public ServiceAdoption[] NewServices() =>
+    [
+        .. application.Services.Except(admin.Roster.FindApplication(application.Name)?.Services ?? [], StringComparer.Ordinal)
+            .Select(name => new ServiceAdoption(admin, ApplicationRegistry.ServicesPath / name, ServiceAcl)),
+    ];
+
     /// <summary>Writes the record first, so that a repeated command recognizes what an interrupted one created.</summary>
     public async Task WriteAsync(CancellationToken cancellationToken)
     {
@@ -63,7 +72,7 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
 
         await admin.Acls.ProtectAsync(application.Root, RootAcl, cancellationToken);
         foreach (ZnodePath service in Services)
-            await admin.Acls.ProtectAsync(service, [.. admin.Own, .. Acl.ReadOnly, .. Grant(SharedZnodes.ReadAndWrite)], cancellationToken);
+            await admin.Acls.ProtectAsync(service, ServiceAcl, cancellationToken);
     }
 
     /// <summary>Deletes the record last, so that an interrupted removal can be repeated.</summary>

@@ -55,8 +55,7 @@ internal sealed class PersonAccess(Administration admin, Person person)
             await GrantOnAsync((await admin.Acls.ReadTreeAsync(records, cancellationToken)).Select(static znode => znode.Path), Permissions.Read);
 
         // The data that removed applications have left must stay visible too.
-        IReadOnlyList<string> names = (await admin.Client.GetChildrenAsync(ApplicationRegistry.AppsPath, cancellationToken)).Names;
-        await GrantOnAsync(names.Where(static child => child[0] != ':').Select(ApplicationRegistry.AppsPath.Child), Permissions.All);
+        await GrantOnAsync(await FindRootsInAppsAsync(cancellationToken), Permissions.All);
 
         async Task GrantOnAsync(IEnumerable<ZnodePath> paths, Permissions ifFull)
         {
@@ -66,6 +65,16 @@ internal sealed class PersonAccess(Administration admin, Person person)
     }
 
     public Task RemoveAsync(CancellationToken cancellationToken) => RetireAsync(Records, cancellationToken);
+
+    /// <summary>Finds the present and past roots. Their ACLs name an administrator, unlike those that other programs have in an adopted <c>/apps</c>.</summary>
+    private async Task<IEnumerable<ZnodePath>> FindRootsInAppsAsync(CancellationToken cancellationToken)
+    {
+        WalkOptions options = new() { ReadAcl = true, MaxDepth = 1, Skip = static path => path.Name[0] == ':' };
+        List<WalkedZnode> znodes =
+            await SubtreeWalker.WalkAsync(admin.Client, ApplicationRegistry.AppsPath, options, cancellationToken).ToListAsync(cancellationToken);
+        Acl[] administrators = [.. znodes[0].Acl.Where(static entry => entry.Permissions == Permissions.All)];
+        return from znode in znodes.Skip(1) where znode.Acl.Intersect(administrators).Any() select znode.Path;
+    }
 
     /// <summary>Removes the permissions that an earlier record gave, and that the new one does not.</summary>
     private async Task NarrowAsync(Person before, RegisteredApplication? application, CancellationToken cancellationToken)

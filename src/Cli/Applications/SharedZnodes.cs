@@ -16,6 +16,11 @@ internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> k
 
     public static readonly ZnodePath SystemPath = new("/zookeeper");
 
+    private AppsAdoption? _planned;
+
+    /// <summary>How to adopt an <c>/apps</c> that the tool did not create, or null to refuse it.</summary>
+    public AppsAdoption? Adoption { get; init; }
+
     private string[] InitialApplication => admin.IsOwn(Identity.Administrator) ? [Identity.InitialApplication] : [];
 
     public static Option<string[]> KeepAccessOption() => new("--keep-access")
@@ -37,19 +42,16 @@ internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> k
     {
         ZnodeChildren top = await admin.Client.GetChildrenAsync(ZnodePath.Root, cancellationToken);
         if (top.Names.Contains(ApplicationRegistry.AppsPath.Name, StringComparer.Ordinal) && !await HasRegistryAsync(cancellationToken))
-        {
-            throw new CliException(
-                ExitCodes.Conflict,
-                $"{ApplicationRegistry.AppsPath} exists, but 'coordination app add' did not create it. Move its data with 'export' and "
-                + "'import --to', and delete it. Nothing was changed.");
-        }
+            _planned = Adoption ?? throw AppsAdoption.Refusal();
+        List<string> consequences = _planned is null ? [] : await _planned.PlanAsync(cancellationToken);
 
         // Clients that only take locks leave no znodes behind, so an empty root may still be in use.
-        string[] used = [.. top.Names.Where(static name => name != SystemPath.Name).Order(StringComparer.Ordinal).Select(static name => $"/{name}")];
+        IEnumerable<string> others = top.Names.Except([SystemPath.Name, ApplicationRegistry.AppsPath.Name], StringComparer.Ordinal);
+        string[] used = [.. others.Order(StringComparer.Ordinal).Select(static name => $"/{name}")];
         bool isUnused = used.Length == 0 && top.Stat.Cversion <= 0;
         IReadOnlyList<Acl> acl = await ReadRootAclAsync(cancellationToken);
         if (isUnused || !acl.Any(AclEditor.LetsEveryoneWrite))
-            return [];
+            return consequences;
 
         IEnumerable<string> named = admin.Own.Concat(acl).Where(static entry => !AclEditor.IsWorld(entry)).Select(Identity.Of);
         return
@@ -57,6 +59,7 @@ internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> k
             $"This closes /, which clients have used. Only {Identity.Describe([.. named, .. InitialApplication, .. keepingAccess])} can then use "
             + $"the znodes that have no ACL of their own{(used.Length > 0 ? $" ({ZnodeOptions.Some(used)})" : "")}. Every other client loses "
             + "access at once, also with a certificate that you made yourself. Name each such client with --keep-access.",
+            .. consequences,
         ];
     }
 
@@ -70,6 +73,9 @@ internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> k
             ZnodePath.Root,
             [.. admin.Own, .. clients.Select(static client => Identity.Grant(client, Permissions.All)), .. admin.Roster.GrantPeople(ReadAndWrite)],
             cancellationToken);
+
+        if (_planned is not null)
+            await _planned.ApplyAsync(cancellationToken);
 
         // One transaction, because /apps without the registry counts as another program's.
         if (!await HasRegistryAsync(cancellationToken))

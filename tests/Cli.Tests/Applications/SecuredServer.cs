@@ -15,6 +15,9 @@ internal sealed class SecuredServer(TestTool tool, EmbeddedServer server) : IAsy
 
     public TestTool Tool => tool;
 
+    /// <summary>The server's clock, if <see cref="StartAsync"/> has started it.</summary>
+    public FakeTimeProvider? Clock { get; private init; }
+
     public ConnectionContext Administrator => new()
     {
         Server = $"127.0.0.1:{server.SecurePort}",
@@ -27,10 +30,11 @@ internal sealed class SecuredServer(TestTool tool, EmbeddedServer server) : IAsy
     {
         var tool = new TestTool();
         await tool.SucceedAsync("init");
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         EmbeddedServer server = await EmbeddedServer.StartAsync(new()
         {
             DataDirectory = dataDirectory,
-            TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow),
+            TimeProvider = clock,
             Configure = options =>
             {
                 options.Tls.Port = 0;
@@ -41,7 +45,7 @@ internal sealed class SecuredServer(TestTool tool, EmbeddedServer server) : IAsy
                 options.EnforceQuota = true;
             },
         });
-        var secured = new SecuredServer(tool, server);
+        var secured = new SecuredServer(tool, server) { Clock = clock };
         ContextFile.Write(secured.PathOf("ensemble/context.json"), secured.Administrator);
         await tool.SucceedAsync("context", "add", "production", "--from", "ensemble/context.json", "--use");
         return secured;
