@@ -57,6 +57,8 @@ internal sealed class AppAddCommand : CliCommand
         bool issues = call.Get(_identities) is not [_, ..] && (isNew || folder.HasAuthority);
         string? issued = issues ? Roster.IssuedIdentityOf(application) : null;
         using CertificateAuthority? authority = issued is null ? null : await folder.OpenClientAuthorityAsync(cancellationToken);
+        if (authority is not null)
+            await CertificateIssuer.CheckAsync(admin, authority, issued!, files.Certificate, cancellationToken);
 
         var quotas = new QuotaStore(admin.Client);
         bool hasQuota = call.Get(_count) is not null || call.Get(_bytes) is not null;

@@ -16,6 +16,7 @@ internal sealed class FinishCommand : StepCommand
 
     protected override async Task RunAsync(Invocation call, Replacement replacement, CancellationToken cancellationToken)
     {
+        replacement.RequireCompletable();
         await RequireAsync(call, replacement.OldMembers, "Every member must run, and 'coordination authority switch' must be complete.", cancellationToken);
         TrustSurvey survey = await RequireNewClientsAsync(call, replacement, call.Get(_force), cancellationToken);
         replacement.WriteTrustStores(survey, keepsOld: false, call.Output);

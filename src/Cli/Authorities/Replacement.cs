@@ -34,6 +34,9 @@ internal sealed class Replacement(EnsembleFolder folder)
 
     public bool HasIssued => File.Exists(PathIn(folder, IssuedName));
 
+    private IEnumerable<string> ServerRootFiles =>
+        folder.ClientDirectories.Select(static directory => Path.Combine(directory, TrustFile.Servers)).Where(File.Exists).Prepend(folder.RootFile);
+
     public static Replacement? Find(EnsembleFolder folder) => File.Exists(PathIn(folder, OldName)) ? new(folder) : null;
 
     public static Replacement Open(EnsembleFolder folder) => Find(folder) ?? throw new CliException(
@@ -75,6 +78,14 @@ internal sealed class Replacement(EnsembleFolder folder)
 
     public void MarkIssued() => PrivateFile.Write(PathIn(folder, IssuedName), "");
 
+    /// <summary>Throws if the files that the last step changes after the servers cannot be written.</summary>
+    public void RequireCompletable()
+    {
+        IEnumerable<string> outdated = ServerRootFiles.Where(file => TrustFile.Read(file).Any(root => TrustFile.Has(OldRoots, root)));
+        foreach (string file in outdated.Append(PathIn(folder, OldName)))
+            PrivateFile.RequireWritable(file, "Make the folder writable, and run the command again.");
+    }
+
     public void Complete()
     {
         File.Delete(PathIn(folder, OldName));
@@ -103,8 +114,7 @@ internal sealed class Replacement(EnsembleFolder folder)
     /// <summary>Updates the roots by which the administrator and the clients recognize the members.</summary>
     public void WriteServerRoots(bool keepsOld)
     {
-        IEnumerable<string> files = folder.ClientDirectories.Select(static directory => Path.Combine(directory, TrustFile.Servers));
-        foreach (string file in files.Where(File.Exists).Prepend(folder.RootFile))
+        foreach (string file in ServerRootFiles)
         {
             X509Certificate2[] roots = [.. TrustFile.Read(file), MemberRoot];
             TrustFile.Write(file, keepsOld ? roots : WithoutOld(roots));

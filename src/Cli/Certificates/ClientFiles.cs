@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Coordination.Cli.Applications;
@@ -12,6 +13,7 @@ namespace Coordination.Cli.Certificates;
 internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
 {
     private const string RootsName = "ca.pem";
+    private const string Advice = "Make the folder writable, or pass --directory with another one.";
 
     private readonly Dictionary<string, string> _changed = new(StringComparer.Ordinal);
 
@@ -27,6 +29,7 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
     public string Settings => Path.Combine(Folder, "appsettings.Production.json");
 
     /// <summary>Composes the files of an application, or of a person if it is null. Nothing is written yet.</summary>
+    /// <exception cref="CliException">A file must change, but cannot be written.</exception>
     public async Task PrepareAsync(RegisteredApplication? application)
     {
         bool hasCertificate = application?.Identities.Any(Identity.IsCertificate) ?? true;
@@ -46,7 +49,7 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
 
         // Copy only the certificates, because the administrator's file may also contain a private key.
         if (Servers.TlsCa is { } roots)
-            _changed[Path.Combine(Folder, RootsName)] = CertificateFile.ReadAll(roots).ExportCertificatePems() + "\n";
+            PrepareRoots(Path.Combine(Folder, RootsName), CertificateFile.ReadAll(roots).ExportCertificatePems() + "\n");
         if (application is null)
             return;
 
@@ -98,6 +101,18 @@ internal sealed class ClientFiles(EnsembleFolder ensemble, string certificate)
         Merge(merged, wanted.RootElement);
         string after = JsonText.Format(merged, isIndented: true);
         if (after != before)
-            _changed[file] = after + "\n";
+            Change(file, after + "\n");
+    }
+
+    private void PrepareRoots(string file, string pem)
+    {
+        if (!File.Exists(file) || !File.ReadAllBytes(file).AsSpan().SequenceEqual(Encoding.UTF8.GetBytes(pem)))
+            Change(file, pem);
+    }
+
+    private void Change(string file, string text)
+    {
+        PrivateFile.RequireWritable(file, Advice);
+        _changed[file] = text;
     }
 }

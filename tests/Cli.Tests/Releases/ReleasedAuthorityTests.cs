@@ -33,6 +33,22 @@ public sealed class ReleasedAuthorityTests
         await server.SucceedAsync("ls /apps/orders --tls-cert ensemble/apps/orders/orders.pem --tls-ca ensemble/apps/orders/ca.pem");
     }
 
+    [Fact]
+    public async Task Finish_checks_the_folders_of_the_clients_before_it_ends_any_access()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Symbolic links need a privilege on Windows.");
+        using TempDirectory copy = ReleasedFiles.Copy("0.4.0", "replacement");
+        await using ReloadingServer host = await OpenAsync(copy);
+        await host.StepAsync("authority switch --force --yes");
+
+        // Even root cannot replace this file, because the name of its temporary file is too long.
+        (string roots, string target) = (host.Secured.PathOf("ensemble/apps/orders/ca.pem"), host.Secured.PathOf(new string('a', 250)));
+        File.Move(roots, target);
+        File.CreateSymbolicLink(roots, target);
+
+        await host.Secured.ExpectAsync("authority finish --force --wait 0s", ExitCodes.DiskFailed, roots);
+    }
+
     [Theory]
     [MemberData(nameof(Releases))]
     public async Task A_backup_certificate_from_an_earlier_release_only_takes_backups(string release)
