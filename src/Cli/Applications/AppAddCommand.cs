@@ -121,7 +121,7 @@ internal sealed class AppAddCommand : CliCommand
         if (!identities.Any(Identity.IsCertificate))
             call.Output.Note("The settings contain no credentials. Give them to the application in Coordination:Credentials or Coordination:Sasl.");
         else if (certificate is null)
-            call.Output.Note($"No certificate was issued. Deploy the application's certificate and private key as {name}.pem beside the settings.");
+            call.Output.Note($"No certificate was issued. Deploy the application's own beside the settings: {name}.pem with its key, or tls.crt and tls.key.");
     }
 
     private RegisteredApplication Compose(Invocation call, Roster roster)

@@ -116,6 +116,7 @@ public static class CoordinationServiceCollectionExtensions
 
         services.AddSingleton(builder);
         SettingsDirectoryRules.AddTo(builder);
+        options.PostConfigure(static o => o.Folder?.UseSecretFiles(o.Tls));
         options.PostConfigure<IServiceProvider>(SettingsDirectoryRules.ChooseAddress);
         options.PostConfigure<IServiceProvider>((o, s) => new EmbeddedServerRules(s, builder).Apply(o));
         options.PostConfigure<IServiceProvider>(static (o, s) => TlsFileLocator.SearchContentRoot(o.Tls, s));

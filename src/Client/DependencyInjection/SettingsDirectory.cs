@@ -55,6 +55,21 @@ internal sealed class SettingsDirectory
     /// <summary>The folder's <c>Coordination</c> section, with absolute file paths. Null if the folder cannot be read.</summary>
     public IConfigurationSection? Section { get; }
 
+    /// <summary>Replaces the files that the folder's settings name, but that it lacks, with those of a Kubernetes TLS secret.</summary>
+    public void UseSecretFiles(TlsOptions tls)
+    {
+        if (Substitute(tls.CertificateFile, "Tls:CertificateFile", "tls.crt") is { } certificate)
+            (tls.CertificateFile, tls.KeyFile) = (certificate, Path.Combine(_folder, "tls.key"));
+        tls.AuthoritiesFile = Substitute(tls.AuthoritiesFile, "Tls:AuthoritiesFile", "ca.crt") ?? tls.AuthoritiesFile;
+
+        string? Substitute(string? file, string key, string name)
+        {
+            string other = Path.Combine(_folder, name);
+            bool isFromFolder = file is not null && file == Section?[key];
+            return isFromFolder && !File.Exists(file) && File.Exists(other) ? other : null;
+        }
+    }
+
     /// <summary>Returns why the folder, or a TLS file that the client needs, cannot be read. Returns null if all can.</summary>
     public string? Violation(TlsOptions tls)
     {
