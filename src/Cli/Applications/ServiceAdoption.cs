@@ -1,11 +1,12 @@
 using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Applications;
 
 /// <summary>
-/// Replaces the znode of a service that an instance created before the service had an owner. That znode is a container, so the server would
+/// Replaces the znode of a service that an instance created before <c>/apps</c> was adopted. That znode is a container, so the server would
 /// delete it with its ACL after the last instance, and the application could not create it again. A client cannot see or change a znode's kind.
 /// </summary>
 /// <param name="acl">The ACL of the owner's services.</param>
@@ -19,7 +20,11 @@ internal sealed class ServiceAdoption(Administration admin, ZnodePath service, I
         List<WalkedZnode> tree = await ReadAsync(cancellationToken);
         List<string> consequences = [];
         if (tree.Exists(static znode => znode.IsEphemeral))
-            consequences.Add($"The running instances of '{service.Name}' leave discovery for a moment, and register again by themselves.");
+        {
+            consequences.Add(
+                $"The running instances of '{service.Name}' leave discovery. Those that use the .NET SDK and the application's identity register "
+                + "again by themselves. Restart the others with that identity.");
+        }
 
         IEnumerable<string> writers =
             from entry in tree.Take(1).SelectMany(static znode => znode.Acl)
@@ -59,8 +64,15 @@ internal sealed class ServiceAdoption(Administration admin, ZnodePath service, I
         return change;
     }
 
+    /// <summary>Returns the subtree to replace, or an empty list.</summary>
     private async Task<List<WalkedZnode>> ReadAsync(CancellationToken cancellationToken)
     {
+        // A znode that is newer than the registry is the administrator's work, so it keeps its instances and its ACL entries.
+        ZnodeStat? registry = await admin.Client.ExistsAsync(ApplicationRegistry.RegistryPath, cancellationToken);
+        ZnodeStat? existing = await admin.Client.ExistsAsync(service, cancellationToken);
+        if (existing?.Czxid > registry?.Czxid)
+            return [];
+
         try
         {
             return await SubtreeWalker.WalkAsync(admin.Client, service, new() { ReadAcl = true, ReadData = true }, cancellationToken)

@@ -97,6 +97,21 @@ public sealed class AppsAdoptionTests
         Assert.Equal(instance, (await server.SucceedAsync($"ls /apps {AsApp}", "stat /apps/:services/orders/1 --json")).Output);
     }
 
+    [Fact]
+    public async Task A_service_that_the_administrator_made_keeps_its_instances_and_writers_without_a_question()
+    {
+        await using SecuredServer server = await StartAsync();
+        await server.SucceedAsync("app add orders", "create /apps/:services/billing --acl world:anyone:r,x509:CN=old:cdrw");
+        await using CoordinationClient old = Start(server, "old", DefaultAccess.Everyone);
+        await old.SharedServices!.Client.CreateAsync("/apps/:services/billing/1", default, new() { Kind = CreateKind.Ephemeral });
+        string instance = (await server.SucceedAsync("stat /apps/:services/billing/1 --json")).Output;
+
+        await server.SucceedAsync("app add billing");
+
+        Assert.Equal(instance, (await server.SucceedAsync("stat /apps/:services/billing/1 --json")).Output);
+        await server.SucceedAsync("create /apps/:services/billing/2 --tls-cert old.pem");
+    }
+
     private static CoordinationClient Start(SecuredServer server, string name, DefaultAccess access)
     {
         server.IssueByHand($"CN={name}", $"{name}.pem");
