@@ -17,6 +17,7 @@ internal sealed class AppAddCommand : CliCommand
     private readonly Option<string[]> _identities = Repeatable("--identity", "subject|file", "Use this identity instead of issuing a certificate.");
     private readonly Option<string[]> _removed = Repeatable("--remove-identity", "subject|file", "End the access of one of its identities.");
     private readonly Option<string> _root = new("--root") { Description = "Adopt this existing znode as the root.", HelpName = "path" };
+    private readonly Option<bool> _adoptApps = AppsAdoption.Option();
     private readonly Option<bool> _reset = ZnodeOptions.Flag("--reset-acls", "Replace the ACLs from DefaultAccess=Creator with the root's.");
     private readonly Option<string[]> _guests = Repeatable("--share-with", "subject|file", "Another client that may use the root.");
     private readonly Option<string[]> _keepAccess = SharedZnodes.KeepAccessOption();
@@ -30,7 +31,7 @@ internal sealed class AppAddCommand : CliCommand
             "coordination app add orders --context ensemble/context.json", "coordination app add billing --service invoices --max-bytes 64MiB",
             "coordination app add shop --root /shop --identity shop.pem --reset-acls")
     {
-        AddAll([_name, _services, _count, _bytes, _identities, _removed, _root, _reset, _guests, _keepAccess]);
+        AddAll([_name, _services, _count, _bytes, _identities, _removed, _root, _adoptApps, _reset, _guests, _keepAccess]);
         AddAll([_skipUnreachable, _servers.Option, .. _folder.All]);
         AddYesOption();
     }
@@ -56,13 +57,18 @@ internal sealed class AppAddCommand : CliCommand
         bool issues = call.Get(_identities) is not [_, ..] && (isNew || folder.HasAuthority);
         string? issued = issues ? Roster.IssuedIdentityOf(application) : null;
         using CertificateAuthority? authority = issued is null ? null : await folder.OpenClientAuthorityAsync(cancellationToken);
+        if (authority is not null)
+            await CertificateIssuer.CheckAsync(admin, authority, issued!, files.Certificate, cancellationToken);
 
         var quotas = new QuotaStore(admin.Client);
         bool hasQuota = call.Get(_count) is not null || call.Get(_bytes) is not null;
         if (hasQuota)
             await quotas.FindForChangeAsync(application.Root, cancellationToken);
 
-        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)));
+        var shared = new SharedZnodes(admin, Identity.Parse(call, call.Get(_keepAccess)))
+        {
+            Adoption = call.Get(_adoptApps) ? new(admin, application.Root) : null,
+        };
         ApplicationPlan plan = await ApplicationPlan.CreateAsync(admin, znodes, shared, call.Get(_reset), cancellationToken);
         await plan.ConfirmAsync(call, cancellationToken);
         await plan.ExecuteAsync(call, cancellationToken);
@@ -115,7 +121,7 @@ internal sealed class AppAddCommand : CliCommand
         if (!identities.Any(Identity.IsCertificate))
             call.Output.Note("The settings contain no credentials. Give them to the application in Coordination:Credentials or Coordination:Sasl.");
         else if (certificate is null)
-            call.Output.Note($"No certificate was issued. Deploy the application's certificate and private key as {name}.pem beside the settings.");
+            call.Output.Note($"No certificate was issued. Deploy the application's own beside the settings: {name}.pem with its key, or tls.crt and tls.key.");
     }
 
     private RegisteredApplication Compose(Invocation call, Roster roster)
