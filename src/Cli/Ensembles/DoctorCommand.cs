@@ -89,13 +89,19 @@ internal sealed class DoctorCommand : CliCommand
         }
         catch (CoordinationException e)
         {
-            findings.Add(new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}",
-                findings.Exists(static finding => finding.Check == "serving")
-                    ? "First resolve the errors of the servers that are not ready."
-                    : "Check the credentials and the servers' logs."));
+            findings.Add(new(Severity.Error, "session", $"Cannot read the znodes. {e.Message}", SessionAdvice(status, findings)));
         }
 
         return (status, findings);
+    }
+
+    private static string SessionAdvice(EnsembleStatus status, List<Finding> findings)
+    {
+        if (findings.Exists(static finding => finding.Check == "serving"))
+            return "First resolve the errors of the servers that are not ready.";
+        return status.Servers.Where(SplitCheck.IsServingMember).ToArray() is [var only] && ServerReport.LeadsWithoutClients(only)
+            ? "With leaderServes=no, the leader accepts no sessions. Name a follower in --server or the context."
+            : "Check the credentials and the servers' logs.";
     }
 
     /// <summary>Adds each finding as it is made, so that a lost connection does not discard the earlier ones.</summary>

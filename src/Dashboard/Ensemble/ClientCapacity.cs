@@ -19,6 +19,7 @@ internal static class ClientCapacity
 
         // A member that was not asked, or that reports no limit, may have space for all clients.
         bool knowsAll = serving.Length == status.Configuration?.Members.Count && serving.All(static server => Bytes(server, "limit") > 0);
+        serving = Array.FindAll(serving, static server => !ServerReport.LeadsWithoutClients(server));
         if (!knowsAll || serving.Length < 2)
             yield break;
 

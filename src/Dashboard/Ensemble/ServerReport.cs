@@ -52,6 +52,9 @@ internal static class ServerReport
     public static bool? Setting(EnsembleServer server, string name) =>
         server.Diagnostics.GetValueOrDefault($"setting.{name}") is { } value ? value == "yes" : null;
 
+    /// <summary>Whether the server leads with <c>leaderServes=no</c>, so that only the other members accept sessions.</summary>
+    public static bool LeadsWithoutClients(EnsembleServer server) => server.Role == ServerRole.Leader && Setting(server, "leaderServes") == false;
+
     /// <summary>Whether the server has logged the event in the last few minutes.</summary>
     public static bool HasLogged(EnsembleServer server, string eventId) => Array.Exists(Entries(server), entry => entry.Event == eventId);
 

@@ -69,8 +69,12 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
         if (!IsAllowed(name))
             return [$"{name} is not executed because it is not in the whitelist.\n"];
 
+        // Read-only clients send isro to find a server that accepts their session.
+        if (name == "isro" && !context.ServesClients)
+            return ["null"];
+
         if (!context.IsServing && !WithoutQuorum.Contains(name))
-            return name == "isro" ? ["null"] : ["This ZooKeeper instance is not currently serving requests\n"];
+            return ["This ZooKeeper instance is not currently serving requests\n"];
 
         if (outside?.Error is { } reason)
             return [reason + "\n"];
