@@ -45,7 +45,7 @@ internal sealed class CommandContext(
     /// <summary>The zxid of the last applied transaction. As in Apache, a new leader reports the first zxid of its epoch.</summary>
     public long LastZxid => replica.Status.State == PeerState.Leading ? replica.LastSeen.Value : replica.LastProcessed.Value;
 
-    /// <summary>Whether the server is standalone, in a quorum or read-only. A leader with <c>leaderServes=no</c> serves through its followers.</summary>
+    /// <summary>Whether the server is standalone, in a quorum or read-only. This includes a leader with <c>leaderServes=no</c>.</summary>
     public bool IsServing => replica.IsServing || replica.IsReadOnly;
 
     /// <inheritdoc cref="Replica.ServesClients"/>

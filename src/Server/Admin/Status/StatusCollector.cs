@@ -64,6 +64,8 @@ internal static class StatusCollector
         { IsReadOnly: true } => "There is no leader. The server is in read-only mode.",
         { IsServing: false } or { Ensemble.Status.IsEstablished: false } => "There is no leader, or this member is still catching up with it.",
         { Ensemble.LeadsWithoutQuorum: true } => "This leader has too few followers to commit a write.",
+        { ServesClients: false, Ensemble.Membership.Committed.Members.Count: 1 } =>
+            "With leaderServes=no, the ensemble's only member accepts no clients. Remove the setting.",
         { HoldRemaining: { } hold } => $"After a restore, no session opens for up to {TimeSpan.FromSeconds((long)hold.TotalSeconds)}. If "
             + "all clients of the old ensemble have stopped, run 'coordination end-hold'.",
         { RefusesWrites: true } => "Writes are rejected because free disk space is below the reserve.",

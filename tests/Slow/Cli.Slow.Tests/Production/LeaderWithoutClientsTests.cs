@@ -14,7 +14,11 @@ public sealed class LeaderWithoutClientsTests
         await using var production = new ProductionEnsemble
         {
             RelaxesTimeouts = true,
-            MemberArguments = id => ["-DleaderServes=no", $"-DclientPort={plainPorts[id - 1]}", "-D4lw.commands.whitelist=mntr,conf,isro"],
+            MemberArguments = id =>
+            [
+                "-DleaderServes=no", $"-DclientPort={plainPorts[id - 1]}", "-DclientPortAddress=127.0.0.1",
+                "-D4lw.commands.whitelist=mntr,conf,isro",
+            ],
         };
         await production.FollowAsync("Start the ensemble");
         await production.FollowAsync("Add the applications");
@@ -37,7 +41,7 @@ public sealed class LeaderWithoutClientsTests
         string[] answers = await Task.WhenAll(plainPorts.Select(static port => FourLetterWord.SendCommandAsync(port, "isro", Cancellation)));
         Assert.Equal(Enumerable.Range(1, 3).Select(id => id == leader ? "null" : "rw"), answers);
         ProcessResult alone = await production.RunAsync(
-            "doctor", "--server", production.ConnectionString.Split(',')[leader - 1], "--connect-timeout", "2s");
+            "doctor", "--context", "production", "--server", production.ConnectionString.Split(',')[leader - 1], "--connect-timeout", "2s");
         Assert.Contains("Name a follower", alone.Output, StringComparison.Ordinal);
     }
 
