@@ -192,6 +192,9 @@ public sealed partial class RunningProcess : IAsyncDisposable
 /// <summary>Linux numbers of the signals that tests send.</summary>
 public enum PosixSignalNumber
 {
+    /// <summary>SIGHUP.</summary>
+    HangUp = 1,
+
     /// <summary>SIGINT.</summary>
     Interrupt = 2,
 

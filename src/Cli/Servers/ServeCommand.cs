@@ -66,7 +66,11 @@ internal sealed class ServeCommand : CliCommand
         Dictionary<string, string> variables = call.Terminal.Variables
             .Where(variable => file is not null || !variable.Key.StartsWith("ZOO_", StringComparison.Ordinal))
             .ToDictionary(StringComparer.Ordinal);
-        using var loggers = new LineLoggers(call.Terminal.Output, TimeProvider.System) { AsJson = call.Json };
+        using var loggers = new LineLoggers(call.Terminal.Output, TimeProvider.System)
+        {
+            AsJson = call.Json,
+            WritesPriorities = call.Terminal.IsProcess && Journal.IsStandardOutput,
+        };
         var request = new ServeRequest(file, definitions, variables, (server, options) =>
         {
             if (call.Json)

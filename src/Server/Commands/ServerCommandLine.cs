@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Coordination.Server.Diagnostics;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Commands;
 
@@ -46,7 +47,7 @@ internal static class ServerCommandLine
         if (parsed.Errors.Count > 0)
         {
             foreach (ParseError error in parsed.Errors)
-                await Console.Error.WriteLineAsync(error.Message);
+                await Console.Error.WriteLineAsync(Journal.ForStandardError(LogLevel.Error, error.Message));
             await Console.Error.WriteLineAsync("Run with --help to see the available commands and options.");
             return ExitCode.Configuration;
         }

@@ -31,7 +31,7 @@ internal static class StandaloneProgram
         if (OperatingSystem.IsWindows() && WindowsService.IsCurrentProcess)
             return await WindowsService.RunAsync(request);
 #endif
-        using LineLoggers loggers = new(Console.OpenStandardOutput(), TimeProvider.System);
+        using LineLoggers loggers = new(Console.OpenStandardOutput(), TimeProvider.System) { WritesPriorities = Journal.IsStandardOutput };
         try
         {
             return await ServeAsync(request, loggers, CancellationToken.None);
@@ -39,7 +39,8 @@ internal static class StandaloneProgram
         catch (Exception e)
         {
             int code = ExitCode.Of(e);
-            await Console.Error.WriteLineAsync(code == ExitCode.Unexpected ? e.ToString() : e.Message);
+            string message = code == ExitCode.Unexpected ? e.ToString() : e.Message;
+            await Console.Error.WriteLineAsync(Journal.ForStandardError(LogLevel.Error, message));
             return code;
         }
     }
@@ -52,6 +53,7 @@ internal static class StandaloneProgram
         TaskCompletionSource signal = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
+        using PosixSignalRegistration? hangUp = HangUpSignal.Register(loggers, () => signal.TrySetResult());
         await using CancellationTokenRegistration cancel = stop.Register(() => signal.TrySetResult());
 
         OpenSsl.Require();
@@ -82,6 +84,10 @@ internal static class StandaloneProgram
 
         await using ServerHost server = await start;
         request.Listening?.Invoke(server, configuration.Options);
+
+        // Do not wait for a quorum: the other members may start only after this one has.
+        if (request.Variables[SystemdNotification.Variable] is string { Length: > 0 } systemd)
+            SystemdNotification.SendReady(systemd, loggers.CreateLogger("Coordination.Server"));
         using CancellationTokenSource ending = new();
         _ = new MemoryTrimmer(() => server.EndedConnections, environment.Time).RunAsync(ending.Token);
         _ = ResidentMemory.WatchAsync(environment.Time, ending.Token);

@@ -45,6 +45,9 @@ internal sealed class LineLoggers : ILoggerFactory
 
     public bool AsJson { get; init; }
 
+    /// <summary>Whether each message starts with its priority for the <see cref="Journal"/>.</summary>
+    public bool WritesPriorities { get; init; }
+
     /// <summary>The minimum level of the loggers that are created from now on.</summary>
     public LogLevel Level { get; set; } = LogLevel.Information;
 
@@ -106,6 +109,8 @@ internal sealed class LineLoggers : ILoggerFactory
 
     private void Append(LogLevel level, string category, EventId id, string message, Exception? exception)
     {
+        if (WritesPriorities)
+            _waiting.Append(Journal.PrefixOf(level));
         if (AsJson)
         {
             AppendJson(level, category, id, exception is null ? message : $"{message} {exception}");

@@ -1,5 +1,7 @@
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Diagnostics;
+using Microsoft.Extensions.Logging;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -119,13 +121,15 @@ internal sealed class Output(Terminal terminal, bool isJson)
         WriteError(isJson ? Serialize(new { Note = message }) : SafeText.Line(message) + Environment.NewLine);
 
     public void Warning(string message) =>
-        WriteError(isJson ? Serialize(new { Warning = message }) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
+        WriteProblem(LogLevel.Warning, isJson ? Serialize(new { Warning = message }) : $"warning: {SafeText.Block(message)}{Environment.NewLine}");
 
     /// <summary>Writes an error to standard error. Commands usually throw <see cref="CliException"/> instead.</summary>
     public void Error(int exitCode, string message)
     {
         message = PastedContent.Redact(message);
-        WriteError(isJson ? Serialize(new { Error = message, ExitCode = exitCode }) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
+        WriteProblem(
+            LogLevel.Error,
+            isJson ? Serialize(new { Error = message, ExitCode = exitCode }) : $"error: {SafeText.Block(message)}{Environment.NewLine}");
     }
 
     /// <summary>Writes a question to standard error, without a line break.</summary>
@@ -151,6 +155,8 @@ internal sealed class Output(Terminal terminal, bool isJson)
     }
 
     private void Write(string text) => Bytes(Encoding.UTF8.GetBytes(text));
+
+    private void WriteProblem(LogLevel level, string text) => WriteError(terminal.IsProcess ? Journal.ForStandardError(level, text) : text);
 
     private void WriteError(string text)
     {
