@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 minutes=${1:-20}
 export COORDINATION_SEED=${COORDINATION_SEED:-$((RANDOM * 32768 + RANDOM))}
-export COORDINATION_SDK_SEEDS=$((minutes * 8))
+export COORDINATION_SDK_SEEDS=$((minutes * 10))
 status=0
 
 echo "=== simulator: $minutes minutes from COORDINATION_SEED=$COORDINATION_SEED"
