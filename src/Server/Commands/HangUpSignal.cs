@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Coordination.Server.Diagnostics;
 using Coordination.Server.Storage;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Coordination.Server.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Commands;

@@ -12,9 +12,11 @@ namespace Coordination.Server.Runtime.Clients;
 internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int timeout)
 {
     private readonly HashSet<ConnectedClient> _waiting = [];
+
+    /// <summary>The clients that were told that this member has no contact with a quorum.</summary>
+    private readonly HashSet<ConnectedClient> _warned = [];
     private long _dueAt;
     private long _contactAt;
-    private bool _hasReportedLoss;
 
     public byte ProbeAnswer => IsInContact && replica.ServesClients ? ServingProbe.Serving : ServingProbe.NotServing;
 
@@ -29,15 +31,12 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
     /// <summary>Reports a regained contact at once, because clients would otherwise leave for a member that serves already.</summary>
     public void EndInputs()
     {
-        if (!_hasReportedLoss || !IsInContact)
+        if (_warned.Count == 0 || !IsInContact)
             return;
 
-        _hasReportedLoss = false;
-        foreach (ConnectedClient client in _waiting)
-        {
-            if (client is { KnowsOfLostContact: true, IsClosing: false })
-                Send(client);
-        }
+        foreach (ConnectedClient client in _warned.Where(static client => !client.IsClosing))
+            Send(client);
+        _warned.Clear();
     }
 
     /// <summary>Call this after reading from a client.</summary>
@@ -47,8 +46,8 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
         if (timeout == 0 || client is not { IsClosing: false, Link: { WantsHeartbeats: true, Session.IsLocal: false } })
             return;
 
-        bool knowsContact = client.KnowsOfLostContact != IsInContact;
-        if (!client.Link.KnowsHeartbeatTimeout || !knowsContact)
+        bool needsWarning = !IsInContact && !_warned.Contains(client);
+        if (!client.Link.KnowsHeartbeatTimeout || needsWarning)
             Send(client);
         if (IsWaiting(client) && _waiting.Add(client) && _waiting.Count == 1)
             timer.CheckBy(_dueAt = timer.Now + Heartbeats.IntervalOf(timeout));
@@ -59,7 +58,8 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
         if (timer.Now >= _dueAt)
         {
             _dueAt = timer.Now + Heartbeats.IntervalOf(timeout);
-            _waiting.RemoveWhere(static client => !IsWaiting(client));
+            _warned.RemoveWhere(static client => client.IsClosing);
+            _waiting.RemoveWhere(client => !IsWaiting(client));
             foreach (ConnectedClient client in _waiting)
             {
                 if (client.Unread == 0)
@@ -72,7 +72,7 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
     }
 
     /// <summary>A client that knows of a lost contact waits to learn that it is back.</summary>
-    private static bool IsWaiting(ConnectedClient client) => !client.IsClosing && (HasOpenRequest(client) || client.KnowsOfLostContact);
+    private bool IsWaiting(ConnectedClient client) => !client.IsClosing && (HasOpenRequest(client) || _warned.Contains(client));
 
     /// <summary>Whether a request is unanswered, may be unread, or has arrived only in part.</summary>
     private static bool HasOpenRequest(ConnectedClient client) => client.Link.Outstanding > 0 || client.IsStalled || client.Connection.HasInput;
@@ -81,8 +81,8 @@ internal sealed class ClientHeartbeats(Replica replica, TrafficTimer timer, int 
     {
         ClientLink link = client.Link;
         link.KnowsHeartbeatTimeout = true;
-        client.KnowsOfLostContact = !IsInContact;
-        _hasReportedLoss |= client.KnowsOfLostContact;
+        if (!IsInContact)
+            _warned.Add(client);
         int mark = link.Output.BeginFrame();
         var writer = new JuteWriter(link.Output);
         new ReplyHeader(MemberHeartbeats.Xid, -1, ErrorCode.Ok).Write(ref writer);

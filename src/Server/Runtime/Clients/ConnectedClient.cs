@@ -30,9 +30,6 @@ internal sealed class ConnectedClient
 
     public bool SentHandshake { get; set; }
 
-    /// <summary>Whether the last heartbeat told the client that this member has no contact with a quorum.</summary>
-    public bool KnowsOfLostContact { get; set; }
-
     /// <summary>Whether reading is paused by <see cref="Backpressure"/>.</summary>
     public bool IsStalled { get; set; }
 

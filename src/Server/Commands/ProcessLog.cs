@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Diagnostics;
+namespace Coordination.Server.Commands;
 
 /// <summary>Messages about signals and the service manager: events 120 to 129.</summary>
 internal static partial class ProcessLog
