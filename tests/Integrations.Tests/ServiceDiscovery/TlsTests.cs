@@ -111,11 +111,13 @@ public sealed class TlsTests
         await fixture.RegisterAsync(owner, live, live with { Id = "dead", Port = dead, SslPort = dead });
         WebApplication caller = await StartCallerAsync(fixture, useHandler, keepHost: true, () => Trusting(fixture, authority));
 
+        Assert.Equal("http /feed", await ConnectAsync("ws://stock/feed"));
         await AnsweredByAsync(() => ConnectAsync("ws://stock/feed"), "http /feed");
         await AnsweredByAsync(() => ConnectAsync("wss://stock/feed"), "https /feed");
         await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync("ws://stock:81/feed"));
         await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync("wss://stock.test/feed"));
-        Assert.Equal(["stock:81", "stock.test:443"], fixture.DnsLookups);
+        await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync("ws://unregistered/feed"));
+        Assert.Equal(["stock:81", "stock.test:443", "unregistered:80"], fixture.DnsLookups);
 
         async Task<string> ConnectAsync(string url)
         {

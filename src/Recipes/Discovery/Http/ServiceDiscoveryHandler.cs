@@ -26,7 +26,11 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
         if (request.RequestUri is not { IsAbsoluteUri: true } wanted || LogicalAddress.Read(wanted) is not { } address)
             return await base.SendAsync(request, cancellationToken);
 
-        if (ConfiguredServices?.GetSection(address.Service).Exists() == true && !await router.HasInstanceAsync(address))
+        bool mayUseDns = IsWebSocket(wanted);
+        if (mayUseDns)
+            await router.LoadAsync(address).WaitAsync(cancellationToken);
+        bool hasFallback = mayUseDns || ConfiguredServices?.GetSection(address.Service).Exists() == true;
+        if (hasFallback && !await router.HasInstanceAsync(address))
             return await base.SendAsync(request, cancellationToken);
 
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);
@@ -70,6 +74,8 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             ? throw new NotSupportedException("Service discovery does not support synchronous requests. Use SendAsync.")
             : base.Send(request, cancellationToken);
     }
+
+    private static bool IsWebSocket(Uri uri) => uri.Scheme == Uri.UriSchemeWs || uri.Scheme == Uri.UriSchemeWss;
 
     // The chain is complete only at the first request, and cannot be changed after it.
     private void AddObserver()

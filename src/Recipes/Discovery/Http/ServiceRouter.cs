@@ -19,6 +19,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();
+    private readonly ConcurrentDictionary<(string Host, string Schemes), Task> _firstLoads = new();
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
     private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
 
@@ -76,6 +77,14 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
             _names.TryUpdate(target, FindNameAsync(target), lookup);
         return hasInstance;
     }
+
+    /// <summary>Waits until the instances of an address have been loaded once. All calls together wait briefly at most, and never fail.</summary>
+    public Task LoadAsync(LogicalAddress address) => _firstLoads.GetOrAdd((address.Host, string.Join('+', address.Schemes)), async target =>
+    {
+        await WatchAsync().WaitAsync(InstanceWaitTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task WatchAsync() => await PickerOf((await _names.GetOrAdd(target, FindNameAsync)).Name, address).FirstResult;
+    });
 
     public ServicePicker PickerOf(string service, LogicalAddress address) => _pickers.GetOrAdd(
         (service, address.Host, string.Join('+', address.Schemes)),

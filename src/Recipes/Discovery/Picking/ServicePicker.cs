@@ -37,14 +37,17 @@ internal sealed class ServicePicker : IServicePicker
         _downTime = options.DownTime;
         _probe = new(probe, time);
         _candidates = new(accepts);
-        Task loaded = NextChange();
+        FirstResult = NextChange();
         _loop = loop ?? new(client: null, time, "Watching a service", static _ => { });
         _subscription = _loop.Retry(snapshots, Fail)
             .Subscribe(Update, Fail, () => Fail(new ObjectDisposedException(nameof(ICoordinationClient))));
-        _ = DetectInitialOutageAsync(loaded);
+        _ = DetectInitialOutageAsync(FirstResult);
     }
 
     public static BackgroundLoop? LoopFor(RecipeContext? context, string service) => context?.Loop($"Watching the service '{service}'");
+
+    /// <summary>Completes when the list has been loaded for the first time, or has failed to load.</summary>
+    public Task FirstResult { get; }
 
     /// <summary>Whether the list has been loaded and the client is connected.</summary>
     public bool IsCurrent
