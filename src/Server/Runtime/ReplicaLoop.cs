@@ -156,6 +156,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
         _member?.CheckTime(time.PeerMilliseconds);
 
         _replica.CompleteIteration();
+        SnapshotMemory.Enforce(_replica);
         if (!_flusher.Flush(_mailbox, _lifetime.IsStopping))
             return false;
 

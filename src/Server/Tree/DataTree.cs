@@ -332,6 +332,8 @@ internal sealed class DataTree
 
     public bool HasSnapshot => _snapshot is not null;
 
+    public TreeSnapshot? Snapshot => _snapshot;
+
     /// <summary>
     /// Starts a snapshot of the current state. Only one can be active at a time, because it saves the old state of each changed znode until
     /// it is completed or abandoned.

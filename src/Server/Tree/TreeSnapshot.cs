@@ -63,10 +63,19 @@ internal sealed class TreeSnapshot
     /// <summary>The number of saved copies of znodes that were changed or deleted before they were written.</summary>
     public int ImageCount => _changed.Count + _deleted.Count;
 
+    /// <summary>The memory that those copies use.</summary>
+    public long ImageBytes { get; private set; }
+
+    /// <summary>Whether the snapshot has ended incomplete because of <see cref="Overflow"/>. Its owner must discard the output.</summary>
+    public bool HasOverflowed { get; private set; }
+
     /// <summary>Appends about <paramref name="targetBytes"/> bytes, exceeding that by at most one session, ACL or znode.</summary>
     /// <returns>False if the snapshot is now complete. This final call may still have written bytes.</returns>
     public bool WriteSlice(FrameBuffer output, int targetBytes)
     {
+        if (HasOverflowed)
+            throw new InvalidOperationException("A snapshot cannot continue without its saved copies of znodes.");
+
         int end = output.Length + targetBytes;
         for (int steps = targetBytes / CostOfStep; steps >= 0 && _stage != Stage.Complete && output.Length < end; steps--)
             WriteNext(output);
@@ -76,11 +85,22 @@ internal sealed class TreeSnapshot
     /// <summary>Ends an incomplete snapshot and releases its saved copies of znodes.</summary>
     public void Abandon() => Complete();
 
+    /// <summary>Abandons the snapshot for its owner, because its saved copies of znodes do not fit in memory.</summary>
+    public void Overflow()
+    {
+        HasOverflowed = true;
+        Abandon();
+    }
+
     /// <summary>Saves a copy of a znode that is about to change, if the snapshot has yet to write it.</summary>
     internal void KeepImage(int slot)
     {
-        if (IsPending(slot))
-            _changed.TryAdd(slot, ZnodeImage.Of(_store, slot));
+        if (!IsPending(slot) || _changed.ContainsKey(slot))
+            return;
+
+        var image = ZnodeImage.Of(_store, slot);
+        _changed.Add(slot, image);
+        ImageBytes += image.MemoryBytes;
     }
 
     /// <summary>Saves a copy of a childless znode that is about to be deleted, if the snapshot has yet to write it.</summary>
@@ -90,7 +110,9 @@ internal sealed class TreeSnapshot
         {
             var path = new byte[_store.PathSizeOf(slot)];
             _store.WritePath(slot, path);
-            _deleted.Add((path, _changed.Remove(slot, out ZnodeImage image) ? image : ZnodeImage.Of(_store, slot)));
+            ZnodeImage image = TakeImage(slot);
+            _deleted.Add((path, image));
+            ImageBytes += path.Length + image.MemoryBytes;
         }
 
         if (slot == _next)
@@ -98,6 +120,16 @@ internal sealed class TreeSnapshot
     }
 
     private bool IsPending(int slot) => _stage < Stage.Deleted && _store[slot].SnapshotNumber != _number;
+
+    /// <summary>Returns the state of a znode at the start of the snapshot, and releases its saved copy.</summary>
+    private ZnodeImage TakeImage(int slot)
+    {
+        if (!_changed.Remove(slot, out ZnodeImage image))
+            return ZnodeImage.Of(_store, slot);
+
+        ImageBytes -= image.MemoryBytes;
+        return image;
+    }
 
     private void WriteNext(FrameBuffer output)
     {
@@ -171,8 +203,7 @@ internal sealed class TreeSnapshot
 
         _store[slot].SnapshotNumber = _number;
         writer.WriteBuffer(_path.Of(slot));
-        ZnodeImage image = _changed.Remove(slot, out ZnodeImage old) ? old : ZnodeImage.Of(_store, slot);
-        image.Write(ref writer);
+        TakeImage(slot).Write(ref writer);
     }
 
     private void WriteDeleted(ref JuteWriter writer)
@@ -181,6 +212,7 @@ internal sealed class TreeSnapshot
         {
             (byte[] path, ZnodeImage image) = _deleted[^1];
             _deleted.RemoveAt(_deleted.Count - 1);
+            ImageBytes -= path.Length + image.MemoryBytes;
             writer.WriteBuffer((ReadOnlySpan<byte>)path);
             image.Write(ref writer);
             return;
@@ -196,6 +228,7 @@ internal sealed class TreeSnapshot
         _next = 0;
         _changed.Clear();
         _deleted.Clear();
+        ImageBytes = 0;
         _tree.EndSnapshot(this);
     }
 }

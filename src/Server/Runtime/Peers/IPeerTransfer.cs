@@ -16,6 +16,9 @@ internal enum TransferStep
 
     /// <summary>The transfer has failed, and the link must be closed.</summary>
     Failed,
+
+    /// <summary>The snapshot has run out of memory, and the link must be closed.</summary>
+    Overflowed,
 }
 
 /// <summary>Synchronizes a learner in slices, so that other work continues in between. Called only on the event loop.</summary>

@@ -381,6 +381,9 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             case TransferStep.Failed:
                 Disconnect(peer, "the transactions or snapshot that it needs cannot be read");
                 break;
+            case TransferStep.Overflowed:
+                Disconnect(peer, "the memory for the old values of znodes that changed during its snapshot is full");
+                break;
         }
     }
 

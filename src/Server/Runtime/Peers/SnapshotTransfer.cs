@@ -26,6 +26,8 @@ internal sealed class SnapshotTransfer(IMemberState state) : IPeerTransfer
             packet.Flush();
         }
 
+        if (_snapshot.HasOverflowed)
+            return TransferStep.Overflowed;
         if (_snapshot.WriteSlice(output, bytes))
             return TransferStep.More;
 

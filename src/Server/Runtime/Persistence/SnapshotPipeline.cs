@@ -156,9 +156,9 @@ internal sealed class SnapshotPipeline(
             _awaited?.SetResult(_last!.Value);
             (_writer, _awaited) = (null, null);
         }
-        else if (_writer.IsOutOfSpace)
+        else if (_writer.Failure is { } reason)
         {
-            AbandonSnapshot(_writer);
+            AbandonSnapshot(_writer, reason);
         }
         else if (_writer.WriteSlice(SliceBytes))
         {
@@ -195,13 +195,13 @@ internal sealed class SnapshotPipeline(
     private long Size => replica.State.Tree.ApproximateDataSize + ((long)replica.State.Tree.Count * BytesBesideData);
 
     /// <summary>
-    /// Handles a snapshot that failed for lack of space although the disk reported enough, for example because of a quota. Purges old
-    /// files, but does not retry the snapshot.
+    /// Handles a snapshot that failed for lack of memory, or of space although the disk reported enough, for example because of a quota.
+    /// Purges old files, but does not retry the snapshot.
     /// </summary>
-    private void AbandonSnapshot(SnapshotWriter writer)
+    private void AbandonSnapshot(SnapshotWriter writer, string reason)
     {
         writer.EndSnapshot();
-        Fail(ref _awaited, "The disk is full.");
+        Fail(ref _awaited, reason);
         _writer = null;
         _purge.Begin(snapshot: null);
     }

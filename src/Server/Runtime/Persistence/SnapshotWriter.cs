@@ -8,6 +8,7 @@ namespace Coordination.Server.Runtime.Persistence;
 /// <summary>Writes one snapshot. The event loop serializes slices of the tree, and a dedicated thread writes them to the file.</summary>
 internal sealed class SnapshotWriter : IDisposable
 {
+    private const string OutOfMemory = "The memory for the old values of znodes that changed during the snapshot is full.";
     private const int PausePerWork = 2;
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
@@ -27,7 +28,7 @@ internal sealed class SnapshotWriter : IDisposable
     private bool _mayPublish;
     private bool _isAbandoned;
     private volatile bool _isComplete;
-    private volatile bool _isOutOfSpace;
+    private volatile string? _failure;
 
     /// <summary>
     /// Starts the writer thread, which waits for <see cref="Begin"/>. Starting a thread can block, so do not call this on the event loop.
@@ -44,8 +45,8 @@ internal sealed class SnapshotWriter : IDisposable
     /// <summary>Whether the file is durable under its final name.</summary>
     public bool IsComplete => _isComplete;
 
-    /// <summary>Whether the file did not fit on the disk and was deleted.</summary>
-    public bool IsOutOfSpace => _isOutOfSpace;
+    /// <summary>Why the incomplete file was deleted, if the disk or the memory was full.</summary>
+    public string? Failure => _failure;
 
     public void Begin(TreeSnapshot snapshot)
     {
@@ -56,6 +57,12 @@ internal sealed class SnapshotWriter : IDisposable
     /// <summary>Serializes one slice if a buffer is free, and returns whether another can follow now. Runs on the event loop.</summary>
     public bool WriteSlice(int bytes)
     {
+        if (_snapshot!.HasOverflowed)
+        {
+            StopThread();
+            return false;
+        }
+
         FrameBuffer? buffer;
         lock (_gate)
         {
@@ -63,7 +70,7 @@ internal sealed class SnapshotWriter : IDisposable
                 return false;
         }
 
-        bool more = _snapshot!.WriteSlice(buffer, bytes);
+        bool more = _snapshot.WriteSlice(buffer, bytes);
         lock (_gate)
         {
             _full.Enqueue(buffer);
@@ -86,11 +93,21 @@ internal sealed class SnapshotWriter : IDisposable
         }
     }
 
-    /// <summary>Stops serializing the tree after the disk became full. Runs on the event loop, and does not wait for the thread.</summary>
+    /// <summary>Stops serializing the tree after a <see cref="Failure"/>. Runs on the event loop, and does not wait for the thread.</summary>
     public void EndSnapshot() => _snapshot!.Abandon();
 
     /// <summary>Abandons an incomplete snapshot and joins the thread. Call it on the event loop, or after the loop ends.</summary>
     public void Dispose()
+    {
+        StopThread();
+
+        // PostingThreadRunner can run the event loop, and so this method, on the writer thread, which must not wait for itself.
+        if (_thread != Thread.CurrentThread)
+            _thread.Join();
+        _snapshot?.Abandon();
+    }
+
+    private void StopThread()
     {
         lock (_gate)
         {
@@ -99,11 +116,6 @@ internal sealed class SnapshotWriter : IDisposable
         }
 
         _abandoned.Set();
-
-        // PostingThreadRunner can run the event loop, and so this method, on the writer thread, which must not wait for itself.
-        if (_thread != Thread.CurrentThread)
-            _thread.Join();
-        _snapshot?.Abandon();
     }
 
     private void Run()
@@ -112,6 +124,12 @@ internal sealed class SnapshotWriter : IDisposable
         {
             if (Next() is { } first)
                 WriteFile(first);
+            if (_snapshot is not { HasOverflowed: true } || _failure is not null)
+                return;
+
+            _dependencies.Log.SnapshotAbandoned(OutOfMemory);
+            _failure = OutOfMemory;
+            _post(new LoopInput(LoopInputKind.SnapshotNext));
         }
         catch (Exception e)
         {
@@ -151,7 +169,7 @@ internal sealed class SnapshotWriter : IDisposable
         {
             // The log is unaffected, so the server keeps accepting writes.
             _dependencies.Log.SnapshotAbandoned(e.Message);
-            _isOutOfSpace = true;
+            _failure = "The disk is full.";
         }
 
         _post(new LoopInput(LoopInputKind.SnapshotNext));

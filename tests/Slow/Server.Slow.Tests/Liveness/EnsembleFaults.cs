@@ -37,13 +37,17 @@ internal static class EnsembleFaults
     }
 
     /// <summary>Delays every fsync of a member until the returned process is disposed.</summary>
-    public static async Task<RunningProcess> DelayFsyncsAsync(this MemberProcess member, TimeSpan delay)
+    public static Task<RunningProcess> DelayFsyncsAsync(this MemberProcess member, TimeSpan delay) => member.DelayAsync("fsync,fdatasync", delay, "1+");
+
+    /// <summary>Delays system calls of a member until the returned process is disposed.</summary>
+    /// <param name="when">Which calls of each thread to delay, such as <c>3+10</c> for the third and then every tenth.</param>
+    public static async Task<RunningProcess> DelayAsync(this MemberProcess member, string calls, TimeSpan delay, string when)
     {
         RunningProcess strace = RunningProcess.Start(
             Peers.Strace,
             [
-                "-f", "-o", "/dev/null", "-p", $"{member.Process.Id}", "-e", "trace=fsync,fdatasync",
-                "-e", $"inject=fsync,fdatasync:delay_enter={(long)delay.TotalMicroseconds}",
+                "-f", "-o", "/dev/null", "-p", $"{member.Process.Id}", "-e", $"trace={calls}",
+                "-e", $"inject={calls}:delay_enter={(long)delay.TotalMicroseconds}:when={when}",
             ]);
         await Eventually.HoldsAsync(() => strace.Error.Contains("attached", StringComparison.Ordinal), RecoveryTimeout, () => strace.Error, Cancellation);
         return strace;

@@ -77,6 +77,28 @@ public sealed class CombinedPressureTests(ITestOutputHelper output) : IAsyncDisp
         Report(pressed, "a snapshot from the leader");
     }
 
+    /// <summary>While the disk stalls, a snapshot keeps the old value of every znode, and log entries wait in memory.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_member_under_every_kind_of_pressure_survives_a_disk_that_stalls(bool leads)
+    {
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192, settings: _fleet.Configure(usesTls: true));
+        int leader = await servers.ServeAsync();
+        MemberProcess pressed = servers.Members[leads ? leader : (leader + 1) % 3];
+        RawClient writer = await _fleet.ConnectAsync(pressed, IPAddress.Loopback);
+        int values = await PressAsync(pressed);
+
+        await using (await pressed.DelayAsync("pwrite64", TimeSpan.FromSeconds(1), when: "10+130"))
+        {
+            for (int round = 0; round < 3; round++)
+                await OverwriteAsync(writer, values);
+        }
+
+        Assert.Equal(leader, await servers.ServeAsync());
+        Assert.DoesNotMatch("OutOfMemory|Insufficient memory", pressed.Process.Output);
+    }
+
     private static async Task OverwriteAsync(RawClient writer, int values)
     {
         byte[] value = new byte[ValueSize];
@@ -87,7 +109,8 @@ public sealed class CombinedPressureTests(ITestOutputHelper output) : IAsyncDisp
     private void Report(MemberProcess member, string cause) => output.WriteLine(
         $"With {cause}: {File.ReadLines($"/proc/{member.Process.Id}/status").Single(static line => line.StartsWith("RssAnon", StringComparison.Ordinal))}");
 
-    private async Task PressAsync(MemberProcess member)
+    /// <returns>The number of znodes that fill the tree.</returns>
+    private async Task<int> PressAsync(MemberProcess member)
     {
         RawClient writer = await _fleet.ConnectAsync(member, LeakingHost);
         int values = await writer.FillTreeAsync(ValueSize);
@@ -127,5 +150,6 @@ public sealed class CombinedPressureTests(ITestOutputHelper output) : IAsyncDisp
             await (await _fleet.DialAsync(member, LeakingHost)).SendBytesAsync(new byte[] { 0x16, 3, 1, 8, 0 });
         await OverwriteAsync(writer, values);
         Report(member, "incomplete handshakes");
+        return values;
     }
 }
