@@ -2,6 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Tree;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
@@ -136,8 +137,8 @@ public sealed class ContainerReaperTests
         DataTree tree = driver.Replica.State.Tree;
         int max = 0;
 
-        // Add 100,000 empty containers within one second, long before the first periodic cleanup.
-        for (int round = 0; round < 100; round++)
+        // Add 100,000 empty containers per second, long before the first periodic cleanup.
+        for (int round = 0; round < TestScale.Of(brief: 30, 100, 100, 100); round++)
         {
             for (int i = 0; i < 1000 / levels; i++)
                 AddUsedContainer(tree, $"/c{round}-{i}", levels);

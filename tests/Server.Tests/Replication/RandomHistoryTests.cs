@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
@@ -25,7 +26,7 @@ public sealed class RandomHistoryTests
             ContainerCheckIntervalMilliseconds = 3000,
         });
         List<TestClient> clients = [];
-        for (int step = 0; step < 4000; step++)
+        for (int step = 0; step < TestScale.Of(brief: 1000, 4000, 4000, 4000); step++)
         {
             driver.AutoPersist = random.Next(8) == 0;
             Step(driver, clients, random);

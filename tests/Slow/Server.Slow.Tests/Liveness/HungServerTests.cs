@@ -5,8 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;
 
-/// <summary>Tests the real time limits of the server program's watchdog.</summary>
-[Collection(nameof(Exclusive))]
+/// <summary>Tests the real time limits of the server program's watchdog. It mostly waits, so it runs beside other tests.</summary>
 public sealed class HungServerTests : IDisposable
 {
     private const string LoopThread = "Coordination replica";
