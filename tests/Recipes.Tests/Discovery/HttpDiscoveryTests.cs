@@ -215,6 +215,47 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         Assert.Contains("Timed out after 5 s waiting for an instance of service 'nobody'", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_WebSocket_goes_to_DNS_until_the_service_registers(bool failsHttpRequest)
+    {
+        Assert.Equal("ws://stock/feed", await GetAsync("ws://stock/feed"));
+        if (failsHttpRequest)
+        {
+            Task request = GetAsync("http://stock/negotiate");
+            await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
+            await Assert.ThrowsAsync<HttpRequestException>(() => request);
+        }
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await RegisterAsync("Stock", "one", port: 8080);
+
+        Assert.Equal("http://10.0.0.1:8080/feed", await GetAsync("ws://stock/feed"));
+    }
+
+    [Fact]
+    public async Task A_WebSocket_leaves_DNS_when_the_watch_reports_an_instance()
+    {
+        Assert.Equal("ws://stock/feed", await GetAsync("ws://stock/feed"));
+
+        await RegisterAsync("stock", "one", port: 8080);
+
+        await RecipeFixture.UntilAsync(async () => await GetAsync("ws://stock/feed") == "http://10.0.0.1:8080/feed", "the instance is used");
+    }
+
+    [Fact]
+    public async Task An_outage_delays_only_the_first_WebSocket_to_a_DNS_name()
+    {
+        await _server.StopAsync(Cancellation);
+
+        Task<string> first = GetAsync("ws://chat/feed");
+        await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal("ws://chat/feed", await first);
+        Assert.Equal("ws://chat/feed", await GetAsync("ws://chat/feed"));
+    }
+
     private async Task<string> GetAsync(string address) => await Http.GetStringAsync(new Uri(address), Cancellation);
 
     private async Task RegisterAsync(string service, string id, int? port = null, int? sslPort = null, string address = "10.0.0.1")

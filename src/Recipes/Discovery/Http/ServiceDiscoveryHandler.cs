@@ -26,11 +26,10 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
         if (request.RequestUri is not { IsAbsoluteUri: true } wanted || LogicalAddress.Read(wanted) is not { } address)
             return await base.SendAsync(request, cancellationToken);
 
-        bool mayUseDns = IsWebSocket(wanted);
-        if (mayUseDns)
-            await router.LoadAsync(address).WaitAsync(cancellationToken);
-        bool hasFallback = mayUseDns || ConfiguredServices?.GetSection(address.Service).Exists() == true;
-        if (hasFallback && !await router.HasInstanceAsync(address))
+        if (ConfiguredServices?.GetSection(address.Service).Exists() == true && !await router.HasInstanceAsync(address))
+            return await base.SendAsync(request, cancellationToken);
+
+        if (IsWebSocket(wanted) && !await router.FindInstanceAsync(address, cancellationToken))
             return await base.SendAsync(request, cancellationToken);
 
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);

@@ -19,7 +19,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();
-    private readonly ConcurrentDictionary<(string Host, string Schemes), Task> _firstLoads = new();
+    private readonly ConcurrentDictionary<(string Host, string Schemes), bool> _awaited = new();
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
     private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
 
@@ -78,13 +78,34 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         return hasInstance;
     }
 
-    /// <summary>Waits until the instances of an address have been loaded once. All calls together wait briefly at most, and never fail.</summary>
-    public Task LoadAsync(LogicalAddress address) => _firstLoads.GetOrAdd((address.Host, string.Join('+', address.Schemes)), async target =>
+    /// <summary>Returns whether an instance is registered, and waits briefly for the lookup. An outage delays only the first requests.</summary>
+    public async ValueTask<bool> FindInstanceAsync(LogicalAddress address, CancellationToken cancellationToken)
     {
-        await WatchAsync().WaitAsync(InstanceWaitTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (await HasInstanceAsync(address))
+            return true;
 
-        async Task WatchAsync() => await PickerOf((await _names.GetOrAdd(target, FindNameAsync)).Name, address).FirstResult;
-    });
+        (string Host, string Schemes) target = (address.Host, string.Join('+', address.Schemes));
+        if (_awaited.ContainsKey(target) && !PickerOf(address.Service, address).IsCurrent)
+            return false;
+
+        using var deadline = new CancellationTokenSource(InstanceWaitTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        bool hasInstance = false;
+        try
+        {
+            NameLookup found = await _names.GetOrAdd(target, FindNameAsync).WaitAsync(either.Token);
+            ServicePicker picker = PickerOf(found.Name, address);
+            await picker.FirstResult.WaitAsync(either.Token);
+            hasInstance = picker.HasCandidates;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // No coordination server has answered.
+        }
+
+        _awaited[target] = true;
+        return hasInstance;
+    }
 
     public ServicePicker PickerOf(string service, LogicalAddress address) => _pickers.GetOrAdd(
         (service, address.Host, string.Join('+', address.Schemes)),

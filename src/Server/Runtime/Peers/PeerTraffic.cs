@@ -382,7 +382,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
                 Disconnect(peer, "the transactions or snapshot that it needs cannot be read");
                 break;
             case TransferStep.Overflowed:
-                Disconnect(peer, "the memory for the old values of znodes that changed during its snapshot is full");
+                Disconnect(peer, "the memory for the old values of znodes that changed during its snapshot is full; if this repeats, raise the memory limit");
                 break;
         }
     }

@@ -8,7 +8,9 @@ namespace Coordination.Server.Runtime.Persistence;
 /// <summary>Writes one snapshot. The event loop serializes slices of the tree, and a dedicated thread writes them to the file.</summary>
 internal sealed class SnapshotWriter : IDisposable
 {
-    private const string OutOfMemory = "The memory for the old values of znodes that changed during the snapshot is full.";
+    private const string OutOfMemory =
+        "The memory for the old values of znodes that changed during the snapshot is full. If this repeats, give the server more memory.";
+
     private const int PausePerWork = 2;
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
