@@ -10,10 +10,10 @@ namespace Coordination.Recipes.Tests;
 public sealed class LockCostTests
 {
     private const string Path = "/locks/queue";
-    // If each waiter listed the queue itself, it would receive about 50 bytes for each of the others.
-    private const int BytesPerWaiter = 2000;
+    private const int Waiters = 400;
 
-    private static readonly int Waiters = TestScale.Of(brief: 150, 400, 400, 400);
+    // If each waiter listed the queue itself, it would receive about 20,000 bytes.
+    private const int BytesPerWaiter = 2000;
 
     [Theory]
     [InlineData(null, "/locks/a")]
