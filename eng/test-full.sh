@@ -35,6 +35,7 @@ prepare_slow_suite() {
     eng/install-peers.sh && eng/install-helm.sh && eng/install-kubernetes.sh &&
         eng/build-release.sh 0.1.0 && eng/build-release.sh 0.1.1 && eng/build-release.sh 0.2.0 Cli Caching ProductionApp &&
         eng/build-release.sh 0.3.0 Cli Caching ProductionApp && eng/build-release.sh 0.4.0 Caching ProductionApp &&
+        eng/build-release.sh 0.5.0 Caching ProductionApp &&
         dotnet build tests/Slow/Slow.sln &&
         Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
 }

@@ -22,6 +22,9 @@ await fixtures.WriteRepairAsync();
 await new ToolFiles(Path.Combine(output, "init")).WriteEnsembleAsync();
 await new ToolFiles(Path.Combine(output, "secured")).WriteApplicationsAsync();
 await new ToolFiles(Path.Combine(output, "replacement")).WriteReplacementAsync();
+await new ToolFiles(Path.Combine(output, "cross-signed")).WriteSwitchedReplacementAsync();
+await new ToolFiles(Path.Combine(output, "chart")).WriteChartAsync();
+await new ToolFiles(Path.Combine(output, "prepared")).WritePreparedMemberAsync();
 
 // The tool hides its keys from Git, but the tests need them.
 foreach (string file in Directory.GetFiles(output, ".gitignore", SearchOption.AllDirectories))

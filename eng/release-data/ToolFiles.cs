@@ -35,6 +35,39 @@ internal sealed class ToolFiles(string directory)
         await Fixtures.HideDirectoryAsync(directory, "*");
     }
 
+    public async Task WriteChartAsync()
+    {
+        Directory.CreateDirectory(directory);
+        await RunAsync("init . --helm-release zk --namespace shop");
+        await Fixtures.HideDirectoryAsync(directory, "*");
+    }
+
+    /// <summary>Records the folder of <c>init</c> with a fourth member that has not joined. The default ports must be free.</summary>
+    public async Task WritePreparedMemberAsync()
+    {
+        Directory.CreateDirectory(directory);
+        await RunAsync("init");
+        string program = Path.Combine(AppContext.BaseDirectory, "server", "Coordination.Server.dll");
+        string[] members = Directory.GetDirectories(InEnsemble(""), "member-*");
+        Process[] servers = [.. members.Select(member => Process.Start("dotnet", [program, Path.Combine(member, "zoo.cfg")]))];
+        try
+        {
+            await RunAsync("members prepare 4=127.0.0.1:2891:3891 --context ensemble/context.json --connect-timeout 1m");
+        }
+        finally
+        {
+            foreach (Process server in servers)
+            {
+                server.Kill();
+                await server.WaitForExitAsync();
+            }
+        }
+
+        foreach (string member in members)
+            Directory.Delete(Path.Combine(member, "data"), recursive: true);
+        await Fixtures.HideDirectoryAsync(directory, "*");
+    }
+
     /// <summary>Records a server's data and the folder of <c>init</c>, with two applications, two people and a revoked certificate.</summary>
     public Task WriteApplicationsAsync() => WriteSecuredAsync(async administer =>
     {
@@ -50,7 +83,17 @@ internal sealed class ToolFiles(string directory)
     });
 
     /// <summary>Records an application and a backup job after the first two steps of a replacement of the authorities.</summary>
-    public Task WriteReplacementAsync() => WriteSecuredAsync(async administer =>
+    public Task WriteReplacementAsync() => WriteSecuredAsync(BeginReplacementAsync);
+
+    /// <summary>Records the same after the third step, when the member presents a cross-certificate.</summary>
+    public Task WriteSwitchedReplacementAsync() => WriteSecuredAsync(async administer =>
+    {
+        File.Copy(InEnsemble("ca.pem"), Path.Combine(directory, "old-ca.pem"));
+        await BeginReplacementAsync(administer);
+        await administer("authority switch --force --yes --wait 1m");
+    });
+
+    private async Task BeginReplacementAsync(Func<string, Task<string>> administer)
     {
         await administer("app add orders");
         await administer("cert issue nightly --backup");
@@ -58,7 +101,7 @@ internal sealed class ToolFiles(string directory)
             File.Copy(InEnsemble(file), Path.Combine(directory, $"old-{Path.GetFileName(file)}"));
         await administer("authority start --wait 1m");
         await administer("authority issue --wait 1m");
-    });
+    }
 
     /// <param name="fill">Receives a function that runs a command as the administrator and returns its output.</param>
     private async Task WriteSecuredAsync(Func<Func<string, Task<string>>, Task> fill)

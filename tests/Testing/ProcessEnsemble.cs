@@ -22,6 +22,9 @@ public enum MemberKind
     /// <summary>The Coordination server of release 0.3.0. Only the full suite builds it.</summary>
     FourthRelease,
 
+    /// <summary>The Coordination server of release 0.4.0. Only the full suite builds it.</summary>
+    FifthRelease,
+
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

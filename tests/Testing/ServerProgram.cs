@@ -72,6 +72,7 @@ public static class ServerProgram
         MemberKind.SecondRelease => "0.1.1",
         MemberKind.ThirdRelease => "0.2.0",
         MemberKind.FourthRelease => "0.3.0",
+        MemberKind.FifthRelease => "0.4.0",
         _ => ReleasedFiles.Latest,
     };
 

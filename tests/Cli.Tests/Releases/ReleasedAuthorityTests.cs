@@ -7,13 +7,15 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Releases;
 
-/// <summary>Opens <c>replacement/</c> in tests/Releases, which eng/release-data/ToolFiles.cs wrote.</summary>
+/// <summary>Opens <c>replacement/</c> and <c>cross-signed/</c> in tests/Releases, which eng/release-data/ToolFiles.cs wrote.</summary>
 public sealed class ReleasedAuthorityTests
 {
     private static readonly string[] AuthorityFiles =
         ["old-members.pem", "old-clients.pem", "ensemble/authority/members.pem", "ensemble/authority/clients.pem"];
 
     public static TheoryData<string> Releases => [.. ReleasedFiles.Since("0.4.0")];
+
+    public static TheoryData<string> ReleasesWithCrossCertificates => [.. ReleasedFiles.Since("0.5.0")];
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -31,6 +33,21 @@ public sealed class ReleasedAuthorityTests
 
         Assert.False(await server.AcceptsAsync("old-orders.pem"));
         await server.SucceedAsync("ls /apps/orders --tls-cert ensemble/apps/orders/orders.pem --tls-ca ensemble/apps/orders/ca.pem");
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithCrossCertificates))]
+    public async Task A_cross_certificate_from_an_earlier_release_serves_a_client_that_has_only_the_old_root(string release)
+    {
+        const string read = "ls /apps/orders --tls-cert ensemble/apps/orders/orders.pem --tls-ca old-ca.pem";
+        using TempDirectory copy = ReleasedFiles.Copy(release, "cross-signed");
+        await using ReloadingServer host = await OpenAsync(copy);
+        await host.Secured.SucceedAsync(read);
+
+        await host.StepAsync("authority finish --force");
+
+        await host.Secured.SucceedAsync(read);
+        Assert.False(await host.Secured.AcceptsAsync("old-orders.pem"));
     }
 
     [Fact]

@@ -20,6 +20,8 @@ public sealed partial class ReleasedDataTests
 
     public static TheoryData<string> ReleasesWithInit => [.. ReleasedFiles.Since("0.2.0")];
 
+    public static TheoryData<string> ReleasesWithPreparedMember => [.. ReleasedFiles.Since("0.5.0")];
+
     /// <summary>
     /// Both root znodes have the same kinds of children. One subtree is recovered from the snapshot, the other from the log.
     /// </summary>
@@ -197,6 +199,23 @@ public sealed partial class ReleasedDataTests
         Assert.True(options.EnforceQuota);
         Assert.True(options.Security.EnforceAuthentication);
         Assert.Equal(["x509"], options.Security.EnforcedSchemes);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithPreparedMember))]
+    public void The_settings_of_a_member_that_an_earlier_release_prepared_keep_their_meaning(string release)
+    {
+        LinuxOnly.Require();
+        using TempDirectory copy = ReleasedFiles.Copy(release, "prepared");
+        using Relocation relocation = new(copy.Path);
+
+        CoordinationServerOptions options =
+            ServerConfiguration.Read(copy.Combine("ensemble/member-4/zoo.cfg"), [], new Dictionary<string, string>()).Options;
+
+        Assert.Equal(copy.Combine("ensemble/member-4/data"), options.DataDirectory);
+        Assert.Equal(copy.Combine("ensemble/member-4/member.pem"), options.QuorumTls.KeyStore.Location);
+        Assert.Equal(2284, options.Tls.Port);
+        Assert.True(options.Security.EnforceAuthentication);
     }
 
     private static void Configure(CoordinationServerOptions options)

@@ -57,4 +57,6 @@ public abstract class ReleasedClientTests(string release)
     public sealed class ThirdRelease() : ReleasedClientTests("0.2.0");
 
     public sealed class FourthRelease() : ReleasedClientTests("0.3.0");
+
+    public sealed class FifthRelease() : ReleasedClientTests("0.4.0");
 }

@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(MemberKind.LatestRelease, false)]
     [InlineData(MemberKind.LatestRelease, true)]
+    [InlineData(MemberKind.FifthRelease, true)]
     [InlineData(MemberKind.FourthRelease, true)]
     [InlineData(MemberKind.ThirdRelease, true)]
     [InlineData(MemberKind.SecondRelease, false)]
@@ -17,6 +18,7 @@ public sealed class RollbackTests
 
     [Theory]
     [InlineData(MemberKind.LatestRelease)]
+    [InlineData(MemberKind.FifthRelease)]
     [InlineData(MemberKind.FourthRelease)]
     [InlineData(MemberKind.ThirdRelease)]
     [InlineData(MemberKind.SecondRelease)]
