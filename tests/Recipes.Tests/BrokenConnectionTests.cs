@@ -8,7 +8,7 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Recipes stay correct when real connections break at responses chosen by a seeded random source.</summary>
 public sealed class BrokenConnectionTests
 {
-    private static readonly int Rounds = TestScale.Of(10, 40, 200, 2000);
+    private static readonly int Rounds = TestScale.Of(40, 200, 2000);
 
     [Fact]
     public async Task A_counter_addition_is_applied_once_or_its_outcome_is_reported_as_unknown()

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Coordination.Testing;
 
 /// <summary>
-/// Selects how much work long-running tests do. The variable <c>COORDINATION_PROOF</c> is <c>brief</c> (the default), <c>quick</c>
-/// (<c>.ci/run</c>), <c>middle</c> (<c>eng/test-full.sh</c>) or <c>full</c> (<c>eng/prove.sh</c>).
+/// Selects how much work long-running tests do. The variable <c>COORDINATION_PROOF</c> is <c>quick</c> (the default),
+/// <c>middle</c> (<c>eng/test-full.sh</c>) or <c>full</c> (<c>eng/prove.sh</c>).
 /// </summary>
 public static class TestScale
 {
@@ -12,17 +12,13 @@ public static class TestScale
 
     /// <summary>Returns the argument that matches the scale selected by <c>COORDINATION_PROOF</c>.</summary>
     /// <exception cref="InvalidOperationException">The variable has an unknown value.</exception>
-    public static int Of(int brief, int quick, int middle, int full) => Environment.GetEnvironmentVariable(Variable) switch
+    public static int Of(int quick, int middle, int full) => Environment.GetEnvironmentVariable(Variable) switch
     {
-        null or "" or "brief" => brief,
-        "quick" => quick,
+        null or "" or "quick" => quick,
         "middle" => middle,
         "full" => full,
-        var other => throw new InvalidOperationException($"{Variable} must be brief, quick, middle or full, but is '{other}'."),
+        var other => throw new InvalidOperationException($"{Variable} must be quick, middle or full, but is '{other}'."),
     };
-
-    /// <summary>Returns the count of a test that does as much at <c>brief</c> as at <c>quick</c>.</summary>
-    public static int Of(int quick, int middle, int full) => Of(brief: quick, quick, middle, full);
 
     /// <summary>Returns the time limit of a randomized test, which is unlimited if the scale is <c>full</c>.</summary>
     public static TimeSpan Budget(int seconds) => Of(0, 0, 1) == 1 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(seconds);

@@ -12,7 +12,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
     /// <summary>The largest frame that a server accepts by default.</summary>
     private const int MaxFrame = 0xFFFFF;
 
-    private static readonly int Watches = TestScale.Of(1_000, 2_000, 4_000, 10_000);
+    private static readonly int Watches = TestScale.Of(2_000, 4_000, 10_000);
 
     private readonly ConcurrentDictionary<string, int> _events = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<int> _setWatches = new();

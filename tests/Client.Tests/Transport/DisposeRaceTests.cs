@@ -23,7 +23,7 @@ public sealed class DisposeRaceTests
         Task hold = client.WaitUntilDeletedAsync("/x", CancellationToken.None).AsTask();
         using var some = new CancellationTokenSource();
 
-        Task[] calls = [.. Enumerable.Range(0, TestScale.Of(1_000, 4_000, 10_000, 10_000)).Select(number => (number % 4) switch
+        Task[] calls = [.. Enumerable.Range(0, TestScale.Of(4_000, 10_000, 10_000)).Select(number => (number % 4) switch
         {
             0 => client.SetAsync("/x", new byte[10], cancellationToken: CancellationToken.None).AsTask(),
             1 => client.GetChildrenAsync("/", CancellationToken.None).AsTask(),

@@ -266,7 +266,7 @@ public sealed class ExactInvalidationTests(ServerFixture fixture) : IClassFixtur
 
         await Task.WhenAll(Neighbors[..4].Select(async (key, index) =>
         {
-            for (int round = 0; round < TestScale.Of(brief: 3, 15, 15, 15); round++)
+            for (int round = 0; round < 15; round++)
             {
                 (CacheInstance writer, CacheInstance reader) = (round + index) % 2 == 0 ? (first, second) : (second, first);
                 string value = $"set {round}";

@@ -32,7 +32,7 @@ public sealed class ConfigurationPlanTests
         string?[] values = [null, "", "1", "-0", "1.50", "True", "true", "\"//", "\ufeff"];
         var random = new Random(1);
         StoredConfiguration layer = LayerOf(layout, []);
-        for (int step = 0; step < TestScale.Of(brief: 100, 400, 400, 400); step++)
+        for (int step = 0; step < 400; step++)
         {
             string key = string.Join(':', random.GetItems(names, random.Next(1, 4)));
             string? value = values[random.Next(values.Length)];

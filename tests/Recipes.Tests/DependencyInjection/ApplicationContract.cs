@@ -123,7 +123,7 @@ public abstract class ApplicationContract
         await using var writer = FrozenTime.CreateClient(server, clock: Clock);
         int first = TestScale.Of(1, 1, Environment.TickCount & 0xFFFFFF);
         await Parallel.ForEachAsync(
-            Enumerable.Range(first, TestScale.Of(2, 8, 24, 1000)),
+            Enumerable.Range(first, TestScale.Of(8, 24, 1000)),
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce },
             async (seed, _) =>
             {

@@ -12,7 +12,7 @@ public sealed class ExpiryTests
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using var other = FrozenTime.CreateClient(server.ConnectionString);
-        for (int round = 0; round < TestScale.Of(3, 10, 100, 100); round++)
+        for (int round = 0; round < TestScale.Of(10, 100, 100); round++)
         {
             string path = $"/expiry/{round}";
             await using var client = FrozenTime.CreateClient(server.ConnectionString);

@@ -10,7 +10,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class HerdTests(ITestOutputHelper output)
 {
     private const string Path = "/locks/herd";
-    private static readonly int Contenders = TestScale.Of(10, 40, 200, 500);
+    private static readonly int Contenders = TestScale.Of(40, 200, 500);
 
     private readonly ConcurrentQueue<(int Connection, string Path)> _events = new();
 

@@ -138,7 +138,7 @@ public sealed class ContainerReaperTests
         int max = 0;
 
         // Add 100,000 empty containers per second, long before the first periodic cleanup.
-        for (int round = 0; round < TestScale.Of(brief: 30, 100, 100, 100); round++)
+        for (int round = 0; round < 100; round++)
         {
             for (int i = 0; i < 1000 / levels; i++)
                 AddUsedContainer(tree, $"/c{round}-{i}", levels);

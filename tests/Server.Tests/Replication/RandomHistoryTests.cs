@@ -26,7 +26,7 @@ public sealed class RandomHistoryTests
             ContainerCheckIntervalMilliseconds = 3000,
         });
         List<TestClient> clients = [];
-        for (int step = 0; step < TestScale.Of(brief: 1000, 4000, 4000, 4000); step++)
+        for (int step = 0; step < 4000; step++)
         {
             driver.AutoPersist = random.Next(8) == 0;
             Step(driver, clients, random);

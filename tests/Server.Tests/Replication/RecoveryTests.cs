@@ -15,14 +15,14 @@ public sealed class RecoveryTests
     public void Replaying_the_whole_log_over_any_later_snapshot_gives_the_same_tree()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
-        Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(PropertyConfig.Of(TestScale.Of(15, 50, 150, 150)));
+        Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(PropertyConfig.Of(TestScale.Of(50, 150, 150)));
     }
 
     [Fact]
     public void Digests_precomputed_for_pipelined_writes_match_the_tree_after_those_writes_are_applied()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
-        Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(TestScale.Of(15, 50, 150, 150)));
+        Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(TestScale.Of(50, 150, 150)));
     }
 
     [Fact]

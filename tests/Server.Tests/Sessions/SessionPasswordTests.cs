@@ -126,7 +126,7 @@ public sealed class SessionPasswordTests
         SessionPasswords keyed = new(Secret, Since);
         Random random = new(20261120);
         var guess = new byte[SessionPassword.Size];
-        for (int i = TestScale.Of(50_000, 200_000, 2_000_000, 10_000_000); i > 0; i--)
+        for (int i = TestScale.Of(200_000, 2_000_000, 10_000_000); i > 0; i--)
         {
             random.NextBytes(guess);
             Assert.False(keyed.Matches(Since + (i % 16), guess));

@@ -8,7 +8,7 @@ public sealed class SampleTests
     [Fact]
     public void Seeded_simulator_runs_violate_no_invariant()
     {
-        int seeds = TestScale.Of(2, 4, 4, 4);
+        int seeds = 4;
         Tally tally = Tally.Run(1, (ulong)seeds, limit: null);
         Assert.Empty(tally.Failures);
         Assert.Equal(seeds, tally.Runs);

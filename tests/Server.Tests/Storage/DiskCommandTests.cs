@@ -78,7 +78,7 @@ public sealed class DiskCommandTests
     [Fact]
     public void Random_disk_commands_interrupted_by_crashes_lose_no_completed_write()
     {
-        int seeds = TestScale.Of(10, 50, 600, 5000);
+        int seeds = TestScale.Of(50, 600, 5000);
         int crashes = 0;
         HashSet<DiskCompletionKind> seen = [];
         for (int seed = 1; seed <= seeds; seed++)

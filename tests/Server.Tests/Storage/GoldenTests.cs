@@ -32,7 +32,7 @@ public sealed class GoldenTests
         byte[] log = golden.Get(Golden.File(Log));
         List<int> records = Golden.Records(log);
         Outcome whole = Outcome.Of(golden.Copy());
-        int step = TestScale.Of(23, 5, 1, 1);
+        int step = TestScale.Of(5, 1, 1);
         for (int length = 0; length < log.Length; length += length < 200 ? 1 : length < records[^1] + 40 ? step : 4999)
         {
             SimulatedDisk disk = golden.Copy();
@@ -51,7 +51,7 @@ public sealed class GoldenTests
         List<int> records = Golden.Records(log);
         Outcome whole = Outcome.Of(golden.Copy());
         int[] outcomes = new int[3];
-        int step = TestScale.Of(17, 3, 1, 1);
+        int step = TestScale.Of(3, 1, 1);
         for (int offset = 0; offset < records[^1] + 600; offset += offset < FileHeader.Length ? 1 : step)
         {
             foreach (byte mask in (byte[])[0xFF, 0x01, 0x80, log[offset]])
@@ -147,7 +147,7 @@ public sealed class GoldenTests
         SimulatedDisk golden = Golden.Load("restarted");
         Outcome older = Older(golden);
         byte[] snapshot = golden.Get(Golden.File("snapshot.25"));
-        for (int offset = 0; offset < snapshot.Length; offset += TestScale.Of(389, 97, 11, 1))
+        for (int offset = 0; offset < snapshot.Length; offset += TestScale.Of(97, 11, 1))
         {
             // The checksum also covers the version and database ID in the header.
             SimulatedDisk disk = golden.Copy();
@@ -167,7 +167,7 @@ public sealed class GoldenTests
         Outcome older = Older(golden);
         byte[] snapshot = golden.Get(Golden.File("snapshot.25"));
         int digestAndSeal = 33;
-        for (int length = 0; length < snapshot.Length; length += length < snapshot.Length - 100 ? TestScale.Of(839, 211, 13, 1) : 1)
+        for (int length = 0; length < snapshot.Length; length += length < snapshot.Length - 100 ? TestScale.Of(211, 13, 1) : 1)
         {
             SimulatedDisk disk = golden.Copy();
             disk.Put(Golden.File("snapshot.25"), snapshot[..length]);

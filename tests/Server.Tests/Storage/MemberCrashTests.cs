@@ -40,7 +40,7 @@ public sealed class MemberCrashTests
             SimulatedDisk disk = Member(kept);
             disk.CrashAt = crashAt;
             Assert.Throws<SimulatedCrashException>(() => Truncate(disk, cut));
-            for (int round = 0; round < TestScale.Of(6, 15, 100, 400); round++)
+            for (int round = 0; round < TestScale.Of(15, 100, 400); round++)
             {
                 SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
                 long last = Check(after, Old, $"crash at {crashAt}, round {round}");
@@ -71,7 +71,7 @@ public sealed class MemberCrashTests
             SimulatedDisk disk = Member(5);
             disk.CrashAt = crashAt;
             Assert.Throws<SimulatedCrashException>(() => Install(disk, installed));
-            for (int round = 0; round < TestScale.Of(9, 21, 100, 400); round++)
+            for (int round = 0; round < TestScale.Of(21, 100, 400); round++)
             {
                 string where = $"crash at {crashAt}, round {round}";
                 SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);

@@ -49,7 +49,7 @@ public sealed class TreeModelTests
     public void Snapshot_matches_the_model_at_the_moment_it_began(int seed)
     {
         var random = new Random(seed);
-        for (int round = TestScale.Of(1, 3, 8, 8); round > 0; round--)
+        for (int round = TestScale.Of(3, 8, 8); round > 0; round--)
         {
             for (int i = random.Next(60); i >= 0; i--)
                 Change(random);

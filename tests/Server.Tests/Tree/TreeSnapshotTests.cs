@@ -105,7 +105,7 @@ public sealed class TreeSnapshotTests
             from slice in Gen.Choose(0, 3)
             select ((byte)kind, (byte)target, (byte)slice);
         Prop.ForAll(step.ListOf(60).ToArbitrary(), step.ListOf(80).ToArbitrary(), Exact)
-            .Check(PropertyConfig.Of(TestScale.Of(25, 100, 300, 300)));
+            .Check(PropertyConfig.Of(TestScale.Of(100, 300, 300)));
     }
 
     [Theory]

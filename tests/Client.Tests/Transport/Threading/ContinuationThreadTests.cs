@@ -109,7 +109,7 @@ public sealed class ContinuationThreadTests(EmbeddedServerFixture server) : ICla
         await Task.WhenAll(paths.Select((path, seed) => Task.Run(async () =>
         {
             var random = new Random(seed);
-            for (int i = 0; i < TestScale.Of(20, 50, 150, 150); i++)
+            for (int i = 0; i < TestScale.Of(50, 150, 150); i++)
             {
                 await client.CreateAsync(path, default, cancellationToken: Cancellation);
                 Task gone = client.WaitUntilDeletedAsync(path, Cancellation).AsTask();

@@ -35,7 +35,7 @@ public sealed class JsonFileComparisonTests : HostFixture
     public async Task Host_that_reports_no_rejection_reads_what_a_JSON_file_would_give()
     {
         await using EmbeddedLink link = _link = Server.OpenLink();
-        int count = TestScale.Of(brief: 20, quick: 80, middle: 600, full: 10_000);
+        int count = TestScale.Of(quick: 80, middle: 600, full: 10_000);
         int compared = 0;
         try
         {

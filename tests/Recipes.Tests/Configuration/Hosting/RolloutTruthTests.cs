@@ -51,7 +51,7 @@ public sealed class RolloutTruthTests : HostFixture
         HashSet<(RolloutState, bool)> outcomes = [];
         try
         {
-            int count = TestScale.Of(brief: 12, quick: 25, middle: 3 * Changes.Length, full: 30 * Changes.Length);
+            int count = TestScale.Of(quick: 25, middle: 3 * Changes.Length, full: 30 * Changes.Length);
             foreach (Change next in Enumerable.Repeat(Changes, count).SelectMany(all => all.OrderBy(_ => random.Next())).Take(count))
             {
                 if (await ChangeAsync(next) == RolloutState.Applied)

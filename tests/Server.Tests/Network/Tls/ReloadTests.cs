@@ -13,7 +13,7 @@ namespace Coordination.Server.Tests.Security;
 
 public sealed class ReloadTests : IDisposable
 {
-    private static readonly int Reloads = TestScale.Of(10, 50, 1000, 1000);
+    private static readonly int Reloads = TestScale.Of(50, 1000, 1000);
 
     private readonly TempDirectory _directory = new();
 

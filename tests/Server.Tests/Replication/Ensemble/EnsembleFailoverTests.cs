@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Replication.Ensemble;
 
 public sealed class EnsembleFailoverTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(2, 8, 20, 20))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(8, 20, 20))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

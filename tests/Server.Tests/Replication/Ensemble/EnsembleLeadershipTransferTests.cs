@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Replication.Ensemble;
 
 public sealed class EnsembleLeadershipTransferTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(2, 10, 30, 30))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(10, 30, 30))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -73,7 +73,7 @@ public sealed class RestoreCrashTests
             SimulatedDisk disk = history.Disk.Copy();
             disk.CrashAt = crashAt;
             Assert.Throws<SimulatedCrashException>(() => restore(disk, options, Tree()));
-            for (int round = 0; round < TestScale.Of(2, 6, 30, 200); round++)
+            for (int round = 0; round < TestScale.Of(6, 30, 200); round++)
             {
                 SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
                 SimulatedDisk started = after.Copy();

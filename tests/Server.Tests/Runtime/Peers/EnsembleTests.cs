@@ -23,7 +23,7 @@ public sealed class EnsembleTests
 
         using RawClient atLeader = await leader.ConnectAsync();
         using RawClient atFollower = await follower.ConnectAsync();
-        int writes = TestScale.Of(300, 1_000, 5_000, 5_000);
+        int writes = TestScale.Of(1_000, 5_000, 5_000);
         await CreateManyAsync(atLeader, "a", writes);
         await CreateManyAsync(atFollower, "b", writes);
         await ensemble.WaitForAgreementAsync();
