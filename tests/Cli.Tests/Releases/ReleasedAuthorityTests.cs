@@ -94,7 +94,7 @@ public sealed class ReleasedAuthorityTests
         var tool = new TestTool();
         tool.Directory.CopyFrom(copy.Path);
         Dictionary<string, string> authorities = AuthorityFiles.Select(file => copy.Combine(file))
-            .ToDictionary(static file => CertificateFile.ReadAll(file)[0].Subject, File.ReadAllText, StringComparer.Ordinal);
+            .ToDictionary(static file => SignerOf(CertificateFile.ReadAll(file)[0]), File.ReadAllText, StringComparer.Ordinal);
 
         // Each certificate is signed once, so that its copies in several files stay equal.
         Dictionary<string, string> renewed = new(StringComparer.Ordinal);
@@ -105,7 +105,7 @@ public sealed class ReleasedAuthorityTests
             {
                 string pem = recorded.ExportCertificatePem();
                 if (!renewed.TryGetValue(pem, out string? current))
-                    renewed[pem] = current = WithCurrentDates(recorded, authorities[recorded.Issuer]);
+                    renewed[pem] = current = WithCurrentDates(recorded, authorities[SignerOf(recorded)]);
                 Assert.Contains(pem, text, StringComparison.Ordinal);
                 text = text.Replace(pem, current, StringComparison.Ordinal);
             }
@@ -115,6 +115,12 @@ public sealed class ReleasedAuthorityTests
 
         return ReloadingServer.OpenAsync(tool, copy.Combine("data"));
     }
+
+    /// <summary>Identifies the signing key, because a new authority can have its predecessor's name. A root signs itself.</summary>
+    private static string SignerOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().SingleOrDefault()?.KeyIdentifier is { } key
+            ? Convert.ToHexString(key.Span)
+            : certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Single().SubjectKeyIdentifier!;
 
     private static string WithCurrentDates(X509Certificate2 recorded, string authorityPem)
     {

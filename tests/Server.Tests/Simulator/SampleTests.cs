@@ -8,8 +8,8 @@ public sealed class SampleTests
     [Fact]
     public void Seeded_simulator_runs_violate_no_invariant()
     {
-        int seeds = 4;
-        Tally tally = Tally.Run(1, (ulong)seeds, limit: null);
+        const int seeds = 4;
+        Tally tally = Tally.Run(1, seeds, limit: null);
         Assert.Empty(tally.Failures);
         Assert.Equal(seeds, tally.Runs);
         Assert.True(tally.Commits > tally.Runs);
