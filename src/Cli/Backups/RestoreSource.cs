@@ -1,3 +1,4 @@
+using Coordination.Server.Operations;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
 
@@ -77,7 +78,22 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
 
         foreach (string note in past.Notes)
             call.Output.Warning(note);
+        if (point == default && CanBeBehind(past))
+        {
+            call.Output.Warning(
+                $"One member's directory can lack acknowledged writes, and this one ends at {past.Point}. If the ensemble has other voters, "
+                + "run 'coordination verify DATA_DIR' on a majority of all voters, and restore from the one with the highest lastZxid.");
+        }
+
         return past;
+    }
+
+    /// <summary>Whether other members may have newer data. The tree lists the members only after a snapshot or a reconfiguration.</summary>
+    private bool CanBeBehind(PastState past)
+    {
+        bool isMember = Storage is not null && File.Exists(System.IO.Path.Combine(Storage.SnapshotFiles, EpochFiles.CurrentName));
+        bool isAlone = ReconfigOperation.ReadFromTree(past.State.Tree) is { Members: [_] };
+        return isMember && !isAlone;
     }
 
     /// <summary>Returns a hint naming the folders to which an earlier restore moved the source's old data, or an empty string.</summary>
