@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data.Common;
 using Coordination.Client;
 using Coordination.Server;
 using Microsoft.EntityFrameworkCore;
@@ -10,13 +11,17 @@ namespace Coordination.Frameworks.Tests.FencedWrites;
 /// <summary>Runs the guide's code against PostgreSQL. A paused instance has a stopped clock and no traffic, so it does not notice its loss.</summary>
 public sealed class FencedWriteTests
 {
+    private const string IdleLimit = "Options=-c idle_in_transaction_session_timeout=5s";
+
     [Fact]
     public async Task The_guide_shows_the_code_that_is_tested()
     {
         string page = await File.ReadAllTextAsync(RepositoryRoot.Combine("docs/sdk/fenced-writes.md"), Cancellation);
         string code = await File.ReadAllTextAsync(RepositoryRoot.Combine("tests/Slow/Frameworks.Tests/FencedWrites/Guide.cs"), Cancellation);
-        string[] types = [.. page.Split("```csharp").Skip(2).Select(static block => block.Split("```")[0])];
+        IEnumerable<string> blocks = page.Split("```csharp").Select(static block => block.Split("```")[0]);
+        string[] types = [.. blocks.Where(static block => block.StartsWith("\ninternal ", StringComparison.Ordinal))];
 
+        Assert.Contains(IdleLimit, page, StringComparison.Ordinal);
         Assert.Equal(4, types.Length);
         Assert.All(types, block => Assert.Contains(block, code, StringComparison.Ordinal));
     }
@@ -45,6 +50,30 @@ public sealed class FencedWriteTests
         await using BankContext db = await next.Get<IDbContextFactory<BankContext>>().CreateDbContextAsync(Cancellation);
         Assert.Equal(25, (await db.Accounts.SingleAsync(Cancellation)).Balance);
         Assert.Equal(2, await db.Outbox.CountAsync(Cancellation));
+    }
+
+    [Fact]
+    public async Task A_holder_that_is_paused_before_its_commit_is_rolled_back_so_that_the_next_holder_can_write()
+    {
+        await using PostgreSqlServer database = new();
+        await database.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
+        PausePoint committing = new();
+        await using Instance old = new(server, database, new CommitPause(committing)), next = new(server, database);
+        await next.Get<BankMigrator>().MigrateAsync(Cancellation);
+        old.Saving.Resume();
+        next.Saving.Resume();
+
+        Task late = old.Get<Deposits>().AddAsync(1, 5, Cancellation);
+        await committing.ReachedAsync(late);
+        await old.LoseSessionUnnoticedAsync();
+        await next.Get<Deposits>().AddAsync(1, 20, Cancellation);
+        committing.Resume();
+
+        Assert.IsNotType<TimeoutException>(await Assert.ThrowsAnyAsync<Exception>(() => late.WaitAsync(Hang.Limit, Cancellation)));
+        await using BankContext db = await next.Get<IDbContextFactory<BankContext>>().CreateDbContextAsync(Cancellation);
+        Assert.Equal(20, (await db.Accounts.SingleAsync(Cancellation)).Balance);
+        Assert.Equal(1, await db.Outbox.CountAsync(Cancellation));
     }
 
     [Fact]
@@ -86,6 +115,16 @@ public sealed class FencedWriteTests
         }
     }
 
+    private sealed class CommitPause(PausePoint point) : DbTransactionInterceptor
+    {
+        public override async ValueTask<InterceptionResult> TransactionCommittingAsync(
+            DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
+        {
+            await point.PassAsync(cancellationToken);
+            return result;
+        }
+    }
+
     /// <summary>One instance of the application. It pauses before it saves or publishes, and reconnects once the database has answered a save.</summary>
     private sealed class Instance : SaveChangesInterceptor, IMessageBroker, IAsyncDisposable
     {
@@ -93,13 +132,14 @@ public sealed class FencedWriteTests
         private readonly FaultProxy _proxy;
         private readonly IHost _host;
 
-        public Instance(EmbeddedServer server, PostgreSqlServer database)
+        public Instance(EmbeddedServer server, PostgreSqlServer database, params IInterceptor[] interceptors)
         {
             _server = server;
             _proxy = FaultProxy.Start(server.ConnectionString);
             HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
             builder.Configuration["ConnectionStrings:coordination"] = _proxy.ConnectionString;
-            builder.Services.AddDbContextFactory<BankContext>(options => options.UseNpgsql(database.ConnectionString).AddInterceptors(this));
+            builder.Services.AddDbContextFactory<BankContext>(options =>
+                options.UseNpgsql($"{database.ConnectionString};{IdleLimit}").AddInterceptors(this).AddInterceptors(interceptors));
             builder.Services.AddSingleton<Deposits>().AddSingleton<BankMigrator>().AddSingleton<IMessageBroker>(this);
             builder.AddCoordination().UseTestClock().AddElectedService<OutboxSender>("/leaders/outbox");
             _host = builder.Build();

@@ -33,7 +33,9 @@ internal sealed class OutboxMessage
 
 internal sealed class Deposits(IDistributedLockProvider locks, IDbContextFactory<BankContext> contexts)
 {
-    public Task AddAsync(int id, decimal amount, CancellationToken aborted) => locks.RunAsync($"accounts/{id}", async (handle, ct) =>
+    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
+
+    public Task AddAsync(int id, decimal amount, CancellationToken aborted) => locks.RunAsync($"accounts/{id}", Wait, async (handle, ct) =>
     {
         long token = handle.FencingToken;
         await using BankContext db = await contexts.CreateDbContextAsync(ct);
