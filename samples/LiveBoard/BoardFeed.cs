@@ -22,14 +22,15 @@ internal sealed class BoardFeed : IDisposable
         BoardLock boardLock,
         IServiceDirectory directory,
         BoardServers servers,
-        IOptionsMonitor<BoardSettings> settings)
+        IOptionsMonitor<BoardSettings> settings,
+        ILogger<BoardFeed> logger)
     {
         _self = identity.Id;
         States = Observable.CombineLatest(
             SessionOf(client),
             LeadershipOf(client, leader),
             LockOf(client, boardLock),
-            settings.Observe().Select(current => current.Motto),
+            settings.Observe(logger: logger).Select(current => current.Motto),
             directory.Observe(BoardIdentity.Service).Select(snapshot => snapshot.Instances.Select(Row).ToArray()),
             servers.Rows,
             (session, leadership, held, motto, instances, rows) =>

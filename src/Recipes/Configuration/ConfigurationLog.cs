@@ -84,6 +84,10 @@ internal sealed partial class ConfigurationLog(string root = "")
     [LoggerMessage(3213, LogLevel.Warning, "The setup of {Options} failed with the current values. Retrying in the background.")]
     public static partial void LogSetupFailed(ILogger logger, string options, Exception? exception);
 
+    [LoggerMessage(3214, LogLevel.Warning,
+        "The fallback file {File} was not written, because the host never started and validated {Options}. Start the host, or read those options.")]
+    public static partial void LogFallbackNotWritten(ILogger logger, string file, string options);
+
     private static bool IsNew(ConcurrentDictionary<string, string> logged, string text, int capacity)
     {
         if (logged.Count > capacity)

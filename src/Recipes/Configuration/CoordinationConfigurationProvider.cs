@@ -76,6 +76,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             return false;
 
         Registration.EarlyReads?.RecordKey(key);
+        Registration.EarlyAssignments?.RecordRead(key);
         bool isStored = base.TryGet(key, out string? stored);
         if (_preset.Keys.TryGetValue(key, out value))
             return true;
@@ -88,6 +89,10 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public override void Set(string key, string? value)
     {
+        bool isDefault = Registration.EarlyAssignments?.RecordAssignment(key, value) == true;
+        if (isDefault)
+            return;
+
         if (_state.HasStarted && !IsPreset(key))
             base.Set(key, value);
         else
@@ -100,6 +105,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             return earlierKeys;
 
         Registration.EarlyReads?.RecordSection(parentPath);
+        Registration.EarlyAssignments?.ForgetReads();
         bool isReplaced = parentPath is not null && Lists?.Covers(SnapshotScope.ValuesOf(this), parentPath) == true;
         return base.GetChildKeys(_preset.ChildrenOf(parentPath).Concat(isReplaced ? [] : earlierKeys), parentPath);
     }
@@ -189,6 +195,20 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (notify)
             Volatile.Write(ref _mustNotify, true);
         _ = _worker.RunAsync();
+    }
+
+    /// <summary>Saves the values that a disposed host has approved, or warns that the fallback file lacks them.</summary>
+    /// <param name="unvalidated">The options that the file still waits for.</param>
+    public void FinishFallbackFile(string[] unvalidated)
+    {
+        if (Fallback is null || Registration.Tool is not null || _state.Unsaved is not { Keys.IsEmpty: false } unsaved)
+            return;
+
+        ConfigurationValues inFile = _state.Saved ?? FileValues ?? ConfigurationValues.Empty;
+        if (unvalidated.Length == 0)
+            Review();
+        else if (inFile.KeysThatDiffer(unsaved).Any())
+            ConfigurationLog.LogFallbackNotWritten(Log.Logger, Source.FallbackFile!, string.Join(", ", unvalidated));
     }
 
     /// <summary>Discards the values of an optional source that live options rejected at startup.</summary>
@@ -355,9 +375,12 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (isApproved && verdict is not null && !IsStale)
             History.RecordApplied(Values, _progress.Zxid);
 
-        bool awaitsStart = isApproved && verdict is { IsProvisional: true };
-        if (isApproved && !awaitsStart)
+        if (isApproved && verdict is not { HoldsBackFile: true })
             MoveTo(State.Approving());
+        else if (!_state.HasChanged && verdict?.StartsOnFileOf(this) == true)
+            MoveTo(State.RestoringFile(FileValues!));
+
+        bool awaitsStart = isApproved && verdict is { IsProvisional: true };
         bool mayUseFile = awaitsStart && !_state.HasChanged && FileValues?.KeysThatDiffer(Values).Any() == true;
 
         // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.

@@ -88,7 +88,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <remarks>
     /// Only the owner can read a new file, and an existing file keeps its mode. Several processes can share the file. An empty
     /// configuration never overwrites it; to discard the stored values, delete the file. The file is not used with an embedded server whose
-    /// data is temporary.
+    /// data is temporary. Use a private, persistent folder outside the project, because <c>dotnet publish</c> ships a web project's JSON files.
     /// </remarks>
     public string? FallbackFile { get; set; }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
@@ -52,11 +53,16 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
 /// <param name="currentTokens">Yields the current change tokens whenever it is enumerated.</param>
 internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, string name, IEnumerable<IChangeToken> currentTokens)
 {
+    private static readonly ConditionalWeakTable<object, OptionsGuard> Guards = [];
+
     private readonly Lock _gate = new();
     private IChangeToken[] _tokens = [];
     private object? _valid;
 
     public OptionsGuard Guard => guard;
+
+    /// <summary>Finds the guard of a live options object for code that has only a monitor. Returns null for any other object.</summary>
+    public static OptionsGuard? GuardOf(object? options) => options is not null && Guards.TryGetValue(options, out OptionsGuard? found) ? found : null;
 
     public object Get()
     {
@@ -67,7 +73,9 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
 
             // Get the change tokens before binding, so that a change during binding causes the options to be bound again.
             _tokens = [.. currentTokens];
-            return _valid = guard.Resolve(setup, OptionsAttempt.Run(setup, name), _valid);
+            _valid = guard.Resolve(setup, OptionsAttempt.Run(setup, name), _valid);
+            Guards.AddOrUpdate(_valid, guard);
+            return _valid;
         }
     }
 

@@ -22,7 +22,7 @@ public static class CoordinationOptionsMonitorExtensions
     /// </summary>
     /// <remarks>
     /// Changes are compared by value and delivered on the thread pool. A subscription ends when you dispose it or when its subscriber
-    /// throws while handling a change. Other subscribers are not affected.
+    /// throws while handling a change. Other subscribers are not affected. For live options, the rollout status then has a warning.
     /// </remarks>
     /// <typeparam name="TOptions">The options type.</typeparam>
     /// <param name="monitor">The options monitor to observe.</param>
@@ -59,13 +59,19 @@ public static class CoordinationOptionsMonitorExtensions
         IOptionsMonitor<TOptions> monitor, string name, IObserver<TOptions> observer, ILogger logger)
     {
         Lock gate = new();
-        LatestValue<TOptions> values = new(logger.SubscriberThrew);
+        OptionsGuard? guard = null;
+        LatestValue<TOptions> values = new(error =>
+        {
+            logger.SubscriberThrew(error);
+            guard?.OnSubscriberThrew();
+        });
         IDisposable changes = monitor.OnChange(Publish) ?? Disposable.Empty;
         try
         {
             TOptions present;
             lock (gate)
                 values.Publish(present = monitor.Get(name));
+            guard = LiveOptions.GuardOf(present);
 
             // Deliver the first value directly, so that an exception reaches the caller of Subscribe. The subscription below delivers that
             // value again, and DistinctUntilChanged in Observe drops the duplicate.

@@ -62,6 +62,14 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
         where CanReadStoredValues(type)
         select (type, NameIn(step.ImplementationFactory!));
 
+    /// <summary>
+    /// Whether options seem to read the configuration, without running their setup code. Any setup step counts, except for the options of
+    /// Microsoft's libraries and Polly, which add steps and <c>ValidateOnStart</c> themselves.
+    /// </summary>
+    public bool AppearsBound(Type options) => options.Namespace?.Split('.')[0] is "Microsoft" or "Polly"
+        ? Has(typeof(IOptionsChangeTokenSource<>), options)
+        : Has(typeof(IConfigureOptions<>), options) || Has(typeof(IPostConfigureOptions<>), options);
+
     /// <summary>Gives <c>ValidateOnStart</c> the standard factories. Version 11 runs asynchronous validators only with exactly that type.</summary>
     public IEnumerable<IConfigureOptions<TOptions>> WithStandardFactories<TOptions>(IEnumerable<IConfigureOptions<TOptions>> setups)
         where TOptions : class
@@ -87,6 +95,9 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
 
     /// <summary>Every host validates a placeholder for its metrics, the client's options and those of the recipes, which are rarely bound.</summary>
     private bool CanReadStoredValues(Type options) => options.Assembly == typeof(LockOptions).Assembly
-        ? registered.Any(service => service.ServiceType is { Name: "IOptionsChangeTokenSource`1" } source && source.GenericTypeArguments.Contains(options))
+        ? Has(typeof(IOptionsChangeTokenSource<>), options)
         : options.Name is not ("NoOpOptions" or nameof(Client.CoordinationOptions));
+
+    private bool Has(Type generic, Type options) => registered.Select(static service => service.ServiceType)
+        .Any(type => type == generic || (type.GenericTypeArguments.Contains(options) && type.GetGenericTypeDefinition() == generic));
 }

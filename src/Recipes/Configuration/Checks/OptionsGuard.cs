@@ -28,6 +28,8 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
     public bool ValidatesOnStart { get; set; }
 
+    public bool HasLostSubscriber { get; private set; }
+
     public ICollection<OptionsAttempt> Successes => _good.Values;
 
     public PinnedValues? EarlierValuesInUse => _failed.Values.FirstOrDefault(static failure => failure.Attempt.IsCurrent)?.InUse;
@@ -110,6 +112,12 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
             if (host.WithSetup(Type, setup => Run(setup) is { MayBeTransient: false } again && again.Covers(failed.Value.Attempt)) && _failed.TryRemove(failed))
                 host.Changed(true);
         }
+    }
+
+    public void OnSubscriberThrew()
+    {
+        HasLostSubscriber = true;
+        host.Changed(false);
     }
 
     public bool WorksWith(PinnedValues values) => host.WithSetup(Type, setup => Run(setup, values).Error is null);

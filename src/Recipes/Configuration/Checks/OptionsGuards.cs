@@ -36,7 +36,15 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
 
     public ICollection<OptionsGuard> All => _guards.Values;
 
-    public bool AwaitsValidation => _awaited.Any(awaited => awaited.Value is not { IsCurrent: true } && !Of(awaited.Key.Type, awaited.Key.Name).IsLive);
+    public bool HasStarted { get; private set; }
+
+    /// <summary>The options of <c>ValidateOnStart</c> that have yet to pass with the current values.</summary>
+    public IEnumerable<OptionsGuard> Awaited => _awaited.Where(static awaited => awaited.Value is not { IsCurrent: true })
+        .Select(awaited => Of(awaited.Key.Type, awaited.Key.Name))
+        .Where(static guard => !guard.IsLive);
+
+    /// <summary>A batch program never starts its host, so the fallback file does not wait for options that are not bound.</summary>
+    public IEnumerable<OptionsGuard> AwaitedByFile => Awaited.Where(guard => Internals.AppearsBound(guard.Type));
 
     public OptionsGuard Of(Type type, string name) => _guards.GetValueOrDefault(new(type, name))
         ?? (_guards.Count < Capacity ? _guards.GetOrAdd(new(type, name), new OptionsGuard(type, name, this)) : new(type, name, this));
@@ -70,7 +78,11 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
             Changed(false);
     }
 
-    public void OnStarted() => _awaited.Clear();
+    public void OnStarted()
+    {
+        HasStarted = true;
+        _awaited.Clear();
+    }
 
     /// <summary>Receives the options of <c>ValidateOnStart</c>, before the host validates them.</summary>
     public void OnStarting(OptionsGuard[] validated)

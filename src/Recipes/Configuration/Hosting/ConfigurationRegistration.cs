@@ -43,6 +43,9 @@ internal sealed class ConfigurationRegistration
 
     public EarlyReads? EarlyReads { get; set; }
 
+    /// <summary>Null once the application can read the stored values.</summary>
+    public EarlyAssignments? EarlyAssignments { get; set; }
+
     /// <summary>The undisposed providers. <c>IConfigurationRoot.Providers</c> omits a provider that is wrapped in another.</summary>
     public ConcurrentDictionary<CoordinationConfigurationProvider, object?> Providers { get; } = new();
 

@@ -6,7 +6,9 @@ namespace Coordination.Recipes;
 internal sealed class ConfigurationVerdict(OptionsGuards guards)
 {
     /// <summary>Whether <c>ValidateOnStart</c> may yet reject the values. It is read first, so that no rejection in between is missed.</summary>
-    public bool IsProvisional { get; } = guards.AwaitsValidation;
+    public bool IsProvisional { get; } = guards.Awaited.Any();
+
+    public bool HoldsBackFile { get; } = guards.AwaitedByFile.Any();
 
     public OptionsFailure[] Failures { get; } = [.. guards.All.SelectMany(static guard => guard.Failures())];
 
@@ -18,6 +20,10 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
 
     public bool HasListenerFailed(CoordinationConfigurationProvider provider) => provider.ListenerError is { } thrown
         && new AggregateException(thrown).Flatten().InnerExceptions.Any(error => !guards.Reported.TryGetValue(error, out _));
+
+    /// <summary>Whether options with <c>ValidateOnStart</c> work only with the values that a source's fallback file had at startup.</summary>
+    public bool StartsOnFileOf(CoordinationConfigurationProvider provider) => provider.FileValues is { } file
+        && guards.All.Any(guard => guard.ValidatesOnStart && guard.EarlierValuesInUse?.GetValueOrDefault(provider) == file);
 
     /// <summary>A source reports a failure in a section that it supplies or has deleted. If no source supplies it, they all report it.</summary>
     public OptionsFailure? RejectionOf(CoordinationConfigurationProvider provider) => Array.Find(Rejections, failure =>
@@ -37,8 +43,12 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
             .Where(failure => failure.Attempt.Reads.Last is null || failure.Attempt.Reads.Touch(stored))
             .Select(static failure => new ConfigurationWarning(
                 failure.Attempt.Reads.Roots.FirstOrDefault(""), $"{failure.Reason} No earlier values are in use, so this blocks no other change."));
+        IEnumerable<ConfigurationWarning> ofSubscribers = guards.All.Where(static guard => guard.HasLostSubscriber)
+            .Select(static guard => new ConfigurationWarning("", $"A subscriber to {guard.Type.Name} threw an exception and receives no more changes. "
+                + "Handle exceptions in the subscriber, and restart the instance."));
         return
         [
+            .. ofSubscribers.Distinct(),
             .. ofSetup.Distinct(),
             .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
             .. provider.Lists?.Warnings(stored) ?? [],

@@ -50,6 +50,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             source.Registration.Immediate = ImmediateLoad.Run(services, configuration, source);
         configuration.Add(source);
         source.Registration.EarlyReads = new(configuration);
+        if (source.Registration.Immediate is null)
+            source.Registration.EarlyAssignments = new(configuration);
         services.AddSingleton(new AddedSource(source));
         AddTo(services);
     }
@@ -63,6 +65,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         LiveOptionsFactory<LoggerFilterOptions>.AddTo(services);
         services.AddSingleton<IStartupServices>(static provider => new StartupLoggers(provider));
         services.AddSingleton(static provider => new HostConfiguration(provider));
+        services.AddSingleton(static provider => new HostDisposal(provider.GetRequiredService<OptionsGuards>()));
         services.AddHealthChecks().Add(
             new(HealthCheckName, static provider => provider.GetRequiredService<HostConfiguration>(), HealthStatus.Degraded, tags: null));
 
@@ -137,6 +140,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         // Creating the loggers checks the log levels.
         loggers.Attach();
+        _ = services.GetRequiredService<HostDisposal>();
         _guards.Changed = RequestReview;
         if (_configuration is not null)
             _changes = ChangeToken.OnChange(_configuration.GetReloadToken, () => RequestReview(notify: false));
@@ -148,6 +152,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private void LoadSources()
     {
         CoordinationConfigurationProvider[] waiting = [.. Providers.Where(static provider => provider.Registration.UsesHostClient)];
+        Array.ForEach(_sources, static source => source.Registration.EarlyAssignments = null);
         Array.ForEach(_sources, static source => source.Registration.EarlyReads?.Stop());
         Array.ForEach(_sources, static source => source.Registration.EarlyReads?.CaptureValues());
 
@@ -220,4 +225,18 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     }
 
     private sealed record AddedSource(CoordinationConfigurationSource Source);
+
+    /// <summary>It is created after the loggers, so that the container disposes it while they still work.</summary>
+    private sealed class HostDisposal(OptionsGuards guards) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (guards.HasStarted)
+                return;
+
+            string[] unvalidated = [.. guards.AwaitedByFile.Select(static guard => guard.Label).Order(StringComparer.Ordinal)];
+            foreach (CoordinationConfigurationProvider provider in guards.Providers())
+                provider.FinishFallbackFile(unvalidated);
+        }
+    }
 }

@@ -1,0 +1,56 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Tells a default from an override before the stored values are loaded. Code such as <c>configuration[key] ??= value</c> would have kept
+/// the stored value if it could have read it.
+/// </summary>
+internal sealed class EarlyAssignments(IConfiguration configuration)
+{
+    private Read? _last;
+    private Read? _beforeLast;
+
+    [field: ThreadStatic]
+    private static bool IsLookingUp { get; set; }
+
+    /// <summary>Looks up the value now, because an assignment overwrites the earlier sources before it reaches this one.</summary>
+    public void RecordRead(string key)
+    {
+        if (!IsLookingUp)
+            (_beforeLast, _last) = (_last, new(key, LookUp(key)));
+    }
+
+    public void ForgetReads() => (_beforeLast, _last) = (null, null);
+
+    /// <returns>Whether the value is only a default, which an earlier source now holds.</returns>
+    public bool RecordAssignment(string key, string? value)
+    {
+        // The default can come from another key.
+        Read? read = _last is { } last && !last.IsOf(key) && last.Value == value ? _beforeLast : _last;
+        ForgetReads();
+        if (read?.IsOf(key) != true)
+            return false;
+
+        bool replacesNothing = string.IsNullOrEmpty(read.Value) || read.Value == value;
+        return replacesNothing && LookUp(key) == value;
+    }
+
+    private string? LookUp(string key)
+    {
+        IsLookingUp = true;
+        try
+        {
+            return configuration[key];
+        }
+        finally
+        {
+            IsLookingUp = false;
+        }
+    }
+
+    private sealed record Read(string Key, string? Value)
+    {
+        public bool IsOf(string key) => string.Equals(Key, key, StringComparison.OrdinalIgnoreCase);
+    }
+}
