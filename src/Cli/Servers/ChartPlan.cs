@@ -16,6 +16,8 @@ internal sealed record ChartPlan(string Release, string Namespace, string Cluste
         }
     }
 
+    public int Replicas => ClientPorts.Length;
+
     public string ServiceHost => $"{Name}.{Namespace}.svc.{ClusterDomain}";
 
     public string PodWildcard => $"*.{Name}-headless.{Namespace}.svc.{ClusterDomain}";

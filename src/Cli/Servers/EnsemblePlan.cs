@@ -19,11 +19,11 @@ internal sealed record PlannedMember(int Id, string Host, PlannedPorts Ports, st
 
 internal readonly record struct PlannedPorts(int Client, int Quorum, int Election, int Admin);
 
-/// <summary>The three members of a new ensemble, with parsers for the arguments of <c>init</c> that describe them.</summary>
+/// <summary>The members of a new ensemble, with parsers for the arguments of <c>init</c> that describe them.</summary>
 /// <param name="RunsInPlace">Whether the members run on this machine, from the folders that <c>init</c> writes.</param>
 internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool RunsInPlace)
 {
-    public const int Size = 3;
+    public const int DefaultSize = 3;
     public const string DefaultConfigDirectory = "/etc/coordination";
     public const string DefaultDataDirectory = "/var/lib/coordination";
 
@@ -40,27 +40,32 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
 
     public static string[] ParseHostList(string text) => [.. Words(text).Select(ParseHost)];
 
-    /// <summary>Parses the hosts of the three members, which must be either all the same or all different.</summary>
-    public static string[] ParseHosts(string text)
+    /// <summary>Parses the hosts of the members, which must be either all the same or all different.</summary>
+    public static string[] ParseHosts(string text, int size)
     {
         string[] hosts = ParseHostList(text);
+        if (size == 1)
+            return hosts is [_] ? hosts : throw CliException.Usage("With --members 1, --hosts needs one host, such as zk1.example.");
+
         hosts = hosts is [var only] ? [only, only, only] : hosts;
-        if (hosts.Length != Size || hosts.Distinct(StringComparer.Ordinal).Count() == 2)
+        if (hosts.Length != size || hosts.Distinct(StringComparer.Ordinal).Count() == 2)
             throw CliException.Usage("--hosts needs three different hosts, such as zk1,zk2,zk3, or one name of this machine.");
         return hosts.Any(IsLoopback) && !hosts.All(IsLoopback)
             ? throw CliException.Usage("--hosts mixes a loopback address with other hosts, which cannot reach it. Use each machine's own name.")
             : hosts;
     }
 
-    /// <summary>Returns a port for each of the three members. On a shared host, a single port expands to three consecutive ones.</summary>
-    public static int[] ParsePorts(string option, string text, bool shareHost)
+    /// <summary>Returns a port for each member. On a shared host, a single port expands to consecutive ones.</summary>
+    public static int[] ParsePorts(string option, string text, int size, bool shareHost)
     {
         int[] ports = [.. Words(text)
             .Select(static word => int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int port) ? port : 0)];
-        ports = ports is [var first] ? [.. Enumerable.Range(0, Size).Select(i => shareHost ? first + i : first)] : ports;
-        return ports.Length == Size && Array.TrueForAll(ports, static port => port is > 0 and <= IPEndPoint.MaxPort)
-            ? ports
-            : throw CliException.Usage($"{option} needs one port, or three separated by commas, and each member's must be from 1 to 65535.");
+        ports = ports is [var first] ? [.. Enumerable.Range(0, size).Select(i => shareHost ? first + i : first)] : ports;
+        if (ports.Length == size && Array.TrueForAll(ports, static port => port is > 0 and <= IPEndPoint.MaxPort))
+            return ports;
+        throw CliException.Usage(size == 1
+            ? $"With --members 1, {option} needs one port from 1 to 65535."
+            : $"{option} needs one port, or three separated by commas, and each member's must be from 1 to 65535.");
     }
 
     /// <summary>Formats a path so that the server parses it from <c>zoo.cfg</c> unchanged.</summary>
@@ -76,14 +81,14 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
     /// <summary>Throws if two listeners would share a port.</summary>
     public void RequireDistinctPorts()
     {
+        string advice = Members is [_] ? "Give each option its own port." : "Members on one host each take the next port, so leave room for three.";
         HashSet<HostPort> used = [];
         foreach ((_, string host, PlannedPorts ports, _, _) in Members)
         {
             foreach (int port in (int[])[ports.Client, ports.Quorum, ports.Election, ports.Admin])
             {
                 if (!used.Add(new(host, port)))
-                    throw CliException.Usage(
-                        Invariant($"Port {port} is used twice on {host}. Members on one host each take the next port, so leave room for three."));
+                    throw CliException.Usage(Invariant($"Port {port} is used twice on {host}. {advice}"));
             }
         }
     }

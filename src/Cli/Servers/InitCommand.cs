@@ -11,16 +11,19 @@ internal sealed class InitCommand : CliCommand
         DefaultValueFactory = static _ => "ensemble",
     };
 
-    private readonly Option<string> _hosts = Text("--hosts", "hosts", "The three members' hosts, separated by commas.", "127.0.0.1");
+    private readonly Option<int> _members =
+        new("--members") { Description = "The number of members: 1 or 3.", HelpName = "count", DefaultValueFactory = static _ => EnsemblePlan.DefaultSize };
+
+    private readonly Option<string> _hosts = Text("--hosts", "hosts", "The members' hosts, separated by commas.", "127.0.0.1");
     private readonly Option<string> _clientPort = Text("--client-port", "ports", "The TLS port for clients.", "2281");
     private readonly Option<string> _quorumPort = Text("--quorum-port", "ports", "The port for replication.", "2888");
     private readonly Option<string> _electionPort = Text("--election-port", "ports", "The port for elections.", "3888");
     private readonly Option<string> _adminPort = Text("--admin-port", "ports", "The HTTPS port of the AdminServer.", "8443");
     private readonly Option<string> _configDirectory =
-        Text("--config-dir", "directory", "With three hosts: where each keeps its zoo.cfg and keys.", EnsemblePlan.DefaultConfigDirectory);
+        Text("--config-dir", "directory", "Where each host keeps its zoo.cfg and keys.", EnsemblePlan.DefaultConfigDirectory);
 
     private readonly Option<string> _dataDirectory =
-        Text("--data-dir", "directory", "With three hosts: where each keeps its data.", EnsemblePlan.DefaultDataDirectory);
+        Text("--data-dir", "directory", "Where each host keeps its data.", EnsemblePlan.DefaultDataDirectory);
 
     private readonly Option<string> _release =
         new("--helm-release") { Description = "Write the Helm chart's values and Secrets for this release.", HelpName = "name" };
@@ -30,13 +33,13 @@ internal sealed class InitCommand : CliCommand
 
     public InitCommand()
         : base(
-            "init", "Create the files and certificates of a secure three-member ensemble.",
+            "init", "Create the files and certificates of a secure ensemble of one or three members.",
             "coordination init", "coordination init production --hosts zk1.example,zk2.example,zk3.example",
-            "coordination init --helm-release zk --namespace coordination",
+            "coordination init --members 1 --hosts zk1.example", "coordination init --helm-release zk --namespace coordination",
             "coordination init test --client-port 12281 --quorum-port 12888 --election-port 13888 --admin-port 18443")
     {
         Add(_directory);
-        foreach (Option option in (Option[])[_hosts, _clientPort, _quorumPort, _electionPort, _adminPort, _configDirectory, _dataDirectory])
+        foreach (Option option in (Option[])[_members, _hosts, _clientPort, _quorumPort, _electionPort, _adminPort, _configDirectory, _dataDirectory])
             Add(option);
         AddAll(_release, _namespace, _clusterDomain);
     }
@@ -44,6 +47,7 @@ internal sealed class InitCommand : CliCommand
     public override string Remarks => """
         By default, all three members run on this machine, on loopback. A port option takes one port or three.
         Members that share a host count up from a single port. The command never overwrites a file.
+        With --members 1, the server runs on this machine, from its folder, unless you pass --config-dir or --data-dir.
         With --helm-release, --client-port and --admin-port name the ports that you forward from this machine to the pods.
         """;
 
@@ -51,6 +55,9 @@ internal sealed class InitCommand : CliCommand
 
     public override Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
+        if (call.Get(_members) is not (1 or EnsemblePlan.DefaultSize))
+            throw CliException.Usage($"{_members.Name} must be 1 or 3. You can add members later, with 'coordination members'.");
+
         string directory = Path.TrimEndingDirectorySeparator(call.ResolveFile(call.Get(_directory)));
         if (call.Get(_release) is { } release)
         {
@@ -115,6 +122,8 @@ internal sealed class InitCommand : CliCommand
         yield return "Then give each application its own root, certificate and settings file:";
         yield return $"  coordination app add orders --context {Shown(EnsembleFiles.Context)}";
         yield return "";
+        if (plan.Replicas == 1)
+            yield return "One pod has the only copy of the data, so turn on the backup jobs. See docs/server/kubernetes.md.";
         yield return DescribeExpiry(expiry, Shown("authority"));
     }
 
@@ -125,18 +134,19 @@ internal sealed class InitCommand : CliCommand
     {
         string Shown(string name) => ShowPath(directory, name, workingDirectory);
 
-        yield return $"Created a secure ensemble of three members in {directory}.";
+        bool isSingle = plan.Members is [_];
+        yield return $"Created a secure ensemble of {(isSingle ? "one member" : "three members")} in {directory}.";
         yield return "";
         if (plan.RunsInPlace)
         {
-            yield return "Start each member in its own terminal:";
+            yield return isSingle ? "Start it on this machine, in its own terminal:" : "Start each member in its own terminal:";
             foreach (PlannedMember member in plan.Members)
                 yield return $"  coordination serve {Shown($"{member.Folder}/zoo.cfg")}";
         }
         else
         {
             PlannedMember first = plan.Members[0];
-            yield return "Copy each member's files to its host. Keep their permissions, and give them to the server's user:";
+            yield return $"Copy {(isSingle ? "the" : "each")} member's files to its host. Keep their permissions, and give them to the server's user:";
             foreach (PlannedMember member in plan.Members)
             {
                 yield return $"  the files in {Shown(member.Folder)} to {member.ConfigDirectory} on {member.Host}";
@@ -144,7 +154,7 @@ internal sealed class InitCommand : CliCommand
             }
 
             yield return "";
-            yield return "Start the member on each host:";
+            yield return $"Start the member on {(isSingle ? "its" : "each")} host:";
             yield return $"  coordination serve {ShellWord.Quote($"{first.ConfigDirectory}/zoo.cfg")}";
         }
 
@@ -156,6 +166,10 @@ internal sealed class InitCommand : CliCommand
         yield return $"  coordination app add orders --context {Shown(EnsembleFiles.Context)}";
         yield return $"  coordination cert issue ann --read-only --context {Shown(EnsembleFiles.Context)}";
         yield return "";
+        if (isSingle)
+            yield return "One server has the only copy of the data, so schedule a backup. See docs/production.md.";
+        if (plan.Members is [{ IsLoopback: true }])
+            yield return "Only this machine can reach it. For applications or later members on other machines, run init with --hosts instead.";
         yield return DescribeExpiry(expiry, Shown("authority"));
     }
 
@@ -170,8 +184,8 @@ internal sealed class InitCommand : CliCommand
         string adminPorts = FirstGiven(call, _adminPort) is null ? "8441" : call.Get(_adminPort)!;
         var plan = ChartPlan.Create(
             release, space, call.Get(_clusterDomain)!,
-            EnsemblePlan.ParsePorts(_clientPort.Name, call.Get(_clientPort)!, shareHost: true),
-            EnsemblePlan.ParsePorts(_adminPort.Name, adminPorts, shareHost: true));
+            EnsemblePlan.ParsePorts(_clientPort.Name, call.Get(_clientPort)!, call.Get(_members), shareHost: true),
+            EnsemblePlan.ParsePorts(_adminPort.Name, adminPorts, call.Get(_members), shareHost: true));
         DateTimeOffset expiry = EnsembleFiles.Write(directory, (members, clients) => ChartFiles.Compose(plan, members, clients));
         call.Output.Result(
             new
@@ -190,14 +204,15 @@ internal sealed class InitCommand : CliCommand
 
     private EnsemblePlan Plan(Invocation call, string directory)
     {
-        string[] hosts = EnsemblePlan.ParseHosts(call.Get(_hosts)!);
-        bool shareHost = hosts[0] == hosts[1];
-        bool inPlace = shareHost || EnsemblePlan.IsLoopback(hosts[0]);
-        if (inPlace && FirstGiven(call, _configDirectory, _dataDirectory) is { } given)
+        string[] hosts = EnsemblePlan.ParseHosts(call.Get(_hosts)!, call.Get(_members));
+        Option? given = FirstGiven(call, _configDirectory, _dataDirectory);
+        bool shareHost = hosts[0] == hosts[^1];
+        bool inPlace = hosts is [_] ? given is null : shareHost || EnsemblePlan.IsLoopback(hosts[0]);
+        if (inPlace && given is not null)
             throw CliException.Usage(
-                $"{given.Name} applies only to members on three other hosts. On this machine, each member runs from its folder.");
+                $"{given.Name} applies only to members on three other hosts, or with --members 1. On this machine, each member runs from its folder.");
 
-        int[] Ports(Option<string> option) => EnsemblePlan.ParsePorts(option.Name, call.Get(option)!, shareHost);
+        int[] Ports(Option<string> option) => EnsemblePlan.ParsePorts(option.Name, call.Get(option)!, hosts.Length, shareHost);
         string Remote(Option<string> option) => call.Get(option) is (['/', _, ..] or [_, ':', '/' or '\\', ..]) and var path
             ? EnsemblePlan.ConfigPath(path.Replace('\\', '/'))
             : throw CliException.Usage($"{option.Name} must be an absolute path on the members' hosts.");

@@ -35,6 +35,17 @@ public sealed class ChartInitTests
     }
 
     [Fact]
+    public async Task One_member_gets_one_replica_and_one_forward()
+    {
+        await using var tool = new TestTool();
+
+        CommandResult result = await tool.SucceedAsync([.. Init, "--members", "1"]);
+
+        Assert.Contains("replicas: 1", await File.ReadAllLinesAsync(tool.Directory.Combine("ensemble/values.yaml"), Cancellation));
+        Assert.Single(result.Output.Split('\n'), static line => line.Contains("port-forward", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task An_existing_values_file_is_not_overwritten()
     {
         await using var tool = new TestTool();

@@ -53,6 +53,32 @@ public sealed class InitTests
         Assert.False(certificate.MatchesHostname("zk1.example"));
     }
 
+    [Fact]
+    public async Task One_member_runs_from_its_folder_as_an_ensemble_that_can_grow()
+    {
+        await using var tool = new TestTool();
+
+        CommandResult result = await tool.SucceedAsync("init", "--members", "1", "--hosts", "zk1.example");
+
+        Assert.Contains("schedule a backup", result.Output, StringComparison.Ordinal);
+        string file = Path.Combine(Assert.Single(Directory.GetDirectories(tool.Directory.Combine("ensemble"), "member-*")), "zoo.cfg");
+        ServerConfiguration read = ServerConfiguration.Read(file, [], new Dictionary<string, string>());
+        Assert.Empty(read.Warnings);
+        Assert.Equal((1, 2281, false), (read.Options.Ensemble.MyId, read.Options.Tls.Port, read.Options.PlainPort));
+        Assert.Equal(["standaloneEnabled=false", "server.1=zk1.example:2888:3888"], (await File.ReadAllLinesAsync(file, Cancellation))[^2..]);
+    }
+
+    [Fact]
+    public async Task One_member_with_a_directory_option_gets_the_paths_of_a_service()
+    {
+        await using var tool = new TestTool();
+
+        CommandResult result = await tool.SucceedAsync("init", "--members", "1", "--hosts", "zk1.example", "--config-dir", "/etc/coordination");
+
+        Assert.Contains("to /etc/coordination on zk1.example", result.Output, StringComparison.Ordinal);
+        Assert.Contains("dataDir=/var/lib/coordination", await File.ReadAllLinesAsync(tool.Directory.Combine("ensemble/member-1/zoo.cfg"), Cancellation));
+    }
+
     [Theory]
     [InlineData("ConnectionStrings:Coordination")]
     [InlineData("Coordination:ConnectionString")]
@@ -96,6 +122,11 @@ public sealed class InitTests
     [Theory]
     [InlineData("three different hosts", "--hosts", "a,b")]
     [InlineData("three different hosts", "--hosts", "a,b,A")]
+    [InlineData("1 or 3", "--members", "2")]
+    [InlineData("1 or 3", "--members", "0")]
+    [InlineData("needs one host", "--members", "1", "--hosts", "a,b,c")]
+    [InlineData("needs one port from", "--members", "1", "--client-port", "1,2,3")]
+    [InlineData("its own port", "--members", "1", "--client-port", "2888")]
     [InlineData("loopback", "--hosts", "localhost,b,c")]
     [InlineData("--client-port", "--hosts", "a:2181,b:2181,c:2181")]
     [InlineData("others can reach", "--hosts", "0.0.0.0")]
