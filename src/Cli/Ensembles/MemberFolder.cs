@@ -25,6 +25,8 @@ internal sealed class MemberFolder
         _entries = EditedText.ParseProperties(_text);
     }
 
+    public IEnumerable<string> Keys => _entries.Select(static entry => entry.Key).Distinct(StringComparer.Ordinal);
+
     public int? TlsPort => Port(TlsPortKey);
 
     public int? AdminPort => Port(AdminPortKey);

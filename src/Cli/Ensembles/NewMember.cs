@@ -71,6 +71,15 @@ internal sealed class NewMember
         .Where(static file => file.Split('/')[0] is not ("member.pem" or TrustFile.Members or TrustFile.Clients or Secret or "data"))
         .Distinct(StringComparer.Ordinal);
 
+    /// <summary>The settings that name the model's machine in another way than the member list does, so that their new value is unknown.</summary>
+    public IEnumerable<string> ForeignAddresses =>
+        from key in _model.Keys
+        where !RunsInPlace && IsListeningHost(key)
+        let host = _model.Setting(key)!.Trim('[', ']')
+        where host.Length > 0 && !SameHost(host, _modelHost)
+        where !EnsemblePlan.IsLoopback(host) && !new HostPort(host, 0).IsWildcard
+        select $"{key}={host}";
+
     /// <summary>Returns the files by their paths in the ensemble's folder. Without <c>data/initialize</c>, the member votes only once it has the data.</summary>
     public Dictionary<string, string> Compose(CertificateAuthority authority) => new(StringComparer.Ordinal)
     {
@@ -97,9 +106,11 @@ internal sealed class NewMember
             + $"member's zoo.cfg, {Secret} and trust stores from its host into member-N, where N is its id.");
     }
 
+    private static bool IsListeningHost(string key) => key.EndsWith("Address", StringComparison.Ordinal) || key.EndsWith("Host", StringComparison.Ordinal);
+
     private static bool SameHost(string left, string right)
     {
-        static string Normal(string host) => host == "localhost" ? "127.0.0.1" : host.TrimEnd('.');
+        static string Normal(string host) => host == "localhost" ? "127.0.0.1" : host.Trim('[', ']').TrimEnd('.');
         return Normal(left).Equals(Normal(right), StringComparison.OrdinalIgnoreCase);
     }
 
@@ -141,7 +152,7 @@ internal sealed class NewMember
         "dataLogDir" when _model.RunsInPlace => null,
         MemberFolder.TlsPortKey => Invariant($"{Ports.Client}"),
         MemberFolder.AdminPortKey => Invariant($"{Ports.Admin}"),
-        _ when key.EndsWith("Address", StringComparison.Ordinal) && SameHost(value, _modelHost) => Host,
+        _ when IsListeningHost(key) && SameHost(value, _modelHost) => Host,
         _ when value.StartsWith($"{_model.ConfigDirectory}/", StringComparison.Ordinal) => ConfigDirectory + value[_model.ConfigDirectory!.Length..],
         _ => value,
     };

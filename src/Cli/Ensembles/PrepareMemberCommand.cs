@@ -43,6 +43,8 @@ internal sealed class PrepareMemberCommand : CliCommand
         EnsembleFiles.Create(folder.Location, member.Compose(authority));
         foreach (string file in member.MissingFiles)
             call.Output.Warning($"The settings name {member.ConfigDirectory}/{file}, which 'init' did not write. Provide it before you start the member.");
+        foreach (string setting in member.ForeignAddresses)
+            call.Output.Warning($"The setting {setting} was copied from another host. Give it an address of {member.Host} before you start the member.");
         call.Output.Result(
             new
             {
@@ -53,7 +55,7 @@ internal sealed class PrepareMemberCommand : CliCommand
                 member.DataDirectory,
                 CertificateExpiry = Formats.Time(authority.CertificateExpiry),
             },
-            NextSteps(member, directory));
+            NextSteps(member, directory, call.Connection.Request.Context));
         return ExitCodes.Success;
     }
 
@@ -71,7 +73,7 @@ internal sealed class PrepareMemberCommand : CliCommand
             throw new CliException(ExitCodes.Conflict, "The authorities are being replaced. Complete 'coordination authority finish' first.");
     }
 
-    private static IEnumerable<string> NextSteps(NewMember member, string directory)
+    private static IEnumerable<string> NextSteps(NewMember member, string directory, string? context)
     {
         yield return Invariant($"Created {directory}. Member {member.Line.Id} will accept clients on {new HostPort(member.Host, member.Ports.Client)}.");
         yield return "";
@@ -87,6 +89,7 @@ internal sealed class PrepareMemberCommand : CliCommand
         yield return $"  coordination serve {ShellWord.Quote($"{member.ConfigDirectory}/zoo.cfg")}";
         yield return "";
         yield return "Then add it to the ensemble:";
-        yield return $"  coordination members add {ShellWord.Quote(Invariant($"{member.Line.Id}={member.Line}").Replace(":participant", "", StringComparison.Ordinal))}";
+        yield return $"  coordination members add {ShellWord.Quote(Invariant($"{member.Line.Id}={member.Line}").Replace(":participant", "", StringComparison.Ordinal))}"
+            + (context is null ? "" : $" --context {ShellWord.Quote(context)}");
     }
 }

@@ -130,6 +130,23 @@ public sealed class PrepareMemberTests
         Assert.Equal(["extra.pem"], member.MissingFiles);
     }
 
+    [Theory]
+    [InlineData("metricsProvider.httpHost", "ZK1.example.", "zk4.example", false)]
+    [InlineData("metricsProvider.httpHost", "127.0.0.1", "127.0.0.1", false)]
+    [InlineData("admin.serverAddress", "0.0.0.0", "0.0.0.0", false)]
+    [InlineData("admin.serverAddress", "192.0.2.1", "192.0.2.1", true)]
+    [InlineData("ensembleAuthName", "zk1.example", "zk1.example", false)]
+    public async Task A_listening_address_of_the_models_host_is_replaced_or_reported(string key, string value, string expected, bool isReported)
+    {
+        await using var tool = new TestTool();
+        await tool.SucceedAsync(["init", .. ThreeHosts.Split(' ')]);
+        File.AppendAllText(tool.Directory.Combine("ensemble/member-1/zoo.cfg"), $"{key}={value}\n");
+
+        NewMember member = Plan(tool, "zk4.example:2888:3888");
+
+        Assert.Equal((expected, isReported), (Settings(tool, member)[key], member.ForeignAddresses.Any()));
+    }
+
     private static EnsembleFolder FolderOf(TestTool tool) => new(new(), tool.Directory.Combine("ensemble"), tool.Directory.Combine("ensemble/authority"));
 
     private static NewMember Plan(TestTool tool, string address) => new(
