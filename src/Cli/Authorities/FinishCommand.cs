@@ -33,6 +33,9 @@ internal sealed class FinishCommand : StepCommand
         bool oldRootWorks = await WarnAboutRootsAsync(call, replacement, survey, cancellationToken);
         replacement.WriteServerRoots(keepsOld: false);
         replacement.Complete();
+        var retired = new RetiredRoots(replacement.Folder);
+        foreach (string name in replacement.Folder.MemberNames)
+            retired.WarnAbout(name, call.Output);
         IEnumerable<string> others = survey.Members.SelectMany(static member => member.SuperuserRoots())
             .Where(root => !TrustFile.Has(replacement.NewRootsFor(PortTrust.Client), root)).Select(static root => root.Subject);
         foreach (string subject in others.Distinct(StringComparer.Ordinal))

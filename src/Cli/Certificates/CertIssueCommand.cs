@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Cli.Applications;
+using Coordination.Cli.Authorities;
 using Coordination.Cli.Servers;
 using Coordination.Cli.Znodes;
 
@@ -72,6 +73,7 @@ internal sealed class CertIssueCommand : CliCommand
             await call.ConfirmAsync($"{name} already has a certificate. Replace it with one for only {string.Join(", ", hosts)}?", cancellationToken);
         KnownCertificate certificate = CertificateIssuer.ReplaceUnrecorded(file, authority.Issue($"CN={name}", hosts));
         Report(call, certificate.Identity, certificate, file, context: null, "Copy it into the member's configuration directory.");
+        new RetiredRoots(folder).WarnAbout(name, call.Output);
         return ExitCodes.Success;
     }
 

@@ -81,6 +81,9 @@ internal sealed class CertRenewCommand : CliCommand
         if (!text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) || text.Contains("ENCRYPTED", StringComparison.Ordinal))
             throw CliException.Usage($"{file} must contain its private key without a password, because the renewed file does.");
 
+        if (folder.MemberNames.FirstOrDefault(name => folder.MemberFile(name) == file) is { } member)
+            new RetiredRoots(folder).WarnAbout(member, call.Output);
+
         string[] hosts = CertificateFile.HostsOf(old);
         using CertificateAuthority members = folder.OpenMemberAuthority();
         if (members.HasIssued(old) && hosts.Length > 0)

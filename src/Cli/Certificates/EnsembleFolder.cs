@@ -8,13 +8,13 @@ namespace Coordination.Cli.Certificates;
 /// <summary>The options that locate an <see cref="EnsembleFolder"/>.</summary>
 internal sealed class FolderOptions
 {
-    private readonly Option<string> _authority =
+    public Option<string> Authority { get; } =
         new("--authority") { Description = "The folder 'authority' from 'init', if you moved it.", HelpName = "directory" };
 
     public Option<string> Directory { get; } =
         new("--directory") { Description = "The folder that 'init' wrote. The default is the folder of your certificate.", HelpName = "directory" };
 
-    public IEnumerable<Option> All => [Directory, _authority];
+    public IEnumerable<Option> All => [Directory, Authority];
 
     public async Task<EnsembleFolder> OpenAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -22,7 +22,7 @@ internal sealed class FolderOptions
         string directory = call.Get(Directory) is { } given
             ? call.ResolveFile(given)
             : Path.GetDirectoryName(settings.TlsCert) ?? call.Terminal.WorkingDirectory;
-        string authority = call.Get(_authority) is { } moved ? call.ResolveFile(moved) : Path.Combine(directory, "authority");
+        string authority = call.Get(Authority) is { } moved ? call.ResolveFile(moved) : Path.Combine(directory, "authority");
         var folder = new EnsembleFolder(settings, directory, authority);
         folder.RequireSameEnsemble();
         return folder;

@@ -1,6 +1,7 @@
 using System.Net;
 using Coordination.Cli.Backups;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
@@ -23,6 +24,25 @@ internal static class ChangeGuard
         if (await CheckAsync(current, wanted, status, cancellationToken) is { } warning)
             call.Output.Warning(warning);
     }
+
+    /// <summary>Whether a new voter needs an <see cref="Admission"/>. Throws if that could not succeed, or would be unsafe.</summary>
+    public static async Task<bool> NeedsAdmissionAsync(Invocation call, QuorumConfiguration current, QuorumMember joining, CancellationToken cancellationToken)
+    {
+        EnsembleStatus status = await GetStatusAsync(call, joining, cancellationToken);
+        if (current.IsHierarchical || MemberReports.InSync(status) is not { } inSync)
+            return false;
+
+        bool mayBeRejected = !inSync.Contains(joining.Id) && status.Leader!.Diagnostics.GetValueOrDefault("setting.memberAuthentication") == "yes";
+        if (!mayBeRejected && !Admission.IsPending(current, joining.Id))
+            return false;
+
+        if (current.Version != 0)
+            RequireAddressesInUse(Admission.Without(current, joining.Id), status);
+        return await ProbeAsync(joining, Voters(current), cancellationToken) is { } problem ? throw RejectionError(problem) : true;
+    }
+
+    public static CliException RejectionError(string reason) =>
+        new(ExitCodes.CheckFailed, $"The members were not changed. {reason} To make the change anyway, pass --force.");
 
     /// <summary>Throws if the change is unsafe, and returns a warning if the tool cannot tell which voters are running.</summary>
     public static async Task<string?> CheckAsync(
@@ -95,9 +115,6 @@ internal static class ChangeGuard
 
     private static int Majority(QuorumMember[] voters) => (voters.Length / 2) + 1;
 
-    private static CliException RejectionError(string reason) =>
-        new(ExitCodes.CheckFailed, $"The members were not changed. {reason} To make the change anyway, pass --force.");
-
     /// <summary>Gets the status of the configured servers and the new voter, and throws if they belong to different ensembles.</summary>
     private static async Task<EnsembleStatus> GetStatusAsync(Invocation call, QuorumMember? joining, CancellationToken cancellationToken)
     {
@@ -117,13 +134,8 @@ internal static class ChangeGuard
     private static async Task<string?> ExamineAsync(
         QuorumMember joining, QuorumMember[] voters, EnsembleStatus status, CancellationToken cancellationToken)
     {
-        // Probe the election port, because the leader identifies followers by ID, and a wrong address would go unnoticed until the next
-        // election. A failed probe counts only if this machine can reach another voter's election port.
-        if (!await AcceptsAsync(joining, cancellationToken) && await AnyAcceptsAsync(voters, cancellationToken))
-        {
-            return Invariant($"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. ")
-                + "Check the address, and start the server first.";
-        }
+        if (await ProbeAsync(joining, voters, cancellationToken) is { } problem)
+            return problem;
 
         return await IsRunningAsync(joining, status, cancellationToken)
             ? null
@@ -131,6 +143,16 @@ internal static class ChangeGuard
                 + "Start it with a member list that has the current members and itself, "
                 + "and name all servers in --server.";
     }
+
+    /// <summary>
+    /// Probes the election port, because the leader identifies followers by ID, and a wrong address would go unnoticed until the next
+    /// election. A failed probe counts only if this machine can reach another voter's election port.
+    /// </summary>
+    private static async Task<string?> ProbeAsync(QuorumMember joining, QuorumMember[] voters, CancellationToken cancellationToken) =>
+        !await AcceptsAsync(joining, cancellationToken) && await AnyAcceptsAsync(voters, cancellationToken)
+            ? Invariant($"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. ")
+                + "Check the address, and start the server first."
+            : null;
 
     /// <summary>
     /// Whether a member is running, according to the leader's list of in-sync followers or the member's own status. If neither is

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Coordination.Cli.Authorities;
+using Coordination.Cli.Certificates;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -16,6 +18,9 @@ internal sealed class ListMembersCommand() : CliCommand("list", "Show the member
 /// <summary>Adds a member, or changes the addresses or role of an existing member.</summary>
 internal sealed class AddMemberCommand : CliCommand
 {
+    // A server that the members have rejected can take a minute to try again.
+    private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(2);
+
     private readonly Argument<string> _member = new("member")
     {
         Description = "ID=HOST:QUORUM_PORT:ELECTION_PORT, or the member's whole server.N line from zoo.cfg.",
@@ -28,6 +33,8 @@ internal sealed class AddMemberCommand : CliCommand
     private readonly Option<bool> _observer = new("--observer") { Description = "Add a member that does not vote." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Change the addresses or the role of an existing member." };
     private readonly Option<bool> _force = Membership.ForceOption();
+    private readonly Option<TimeSpan?> _wait = Formats.DurationOption("--wait", "How long a new voter may take to follow the leader. The default is 2m.");
+    private readonly FolderOptions _folder = new();
 
     public AddMemberCommand()
         : base(
@@ -41,6 +48,8 @@ internal sealed class AddMemberCommand : CliCommand
         Add(_observer);
         Add(_replace);
         Add(_force);
+        Add(_wait);
+        Add(_folder.Authority);
     }
 
     public override string Remarks => """
@@ -53,7 +62,8 @@ internal sealed class AddMemberCommand : CliCommand
         QuorumMember joining = Membership.Parse(call.Get(_member), call.Get(_clientPort), call.Get(_tlsPort), call.Get(_observer));
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
-        if (joining.Equals(current.Find(joining.Id)))
+        QuorumMember? existing = Admission.IsPending(current, joining.Id) ? null : current.Find(joining.Id);
+        if (joining.Equals(existing))
         {
             call.Output.Note(Invariant($"Member {joining.Id} is already in the ensemble."));
             Membership.Show(call, current);
@@ -61,8 +71,7 @@ internal sealed class AddMemberCommand : CliCommand
             return ExitCodes.Success;
         }
 
-        QuorumMember[] others = [.. current.Members.Where(member => member.Id != joining.Id)];
-        QuorumMember? existing = current.Find(joining.Id);
+        QuorumMember[] others = Admission.Without(current, joining.Id);
         if (existing is not null && !call.Get(_replace))
             throw new CliException(
                 ExitCodes.Conflict, Invariant($"Member {joining.Id} already exists as {existing}. Choose another id, or pass --replace."));
@@ -73,16 +82,43 @@ internal sealed class AddMemberCommand : CliCommand
         if (existing is null && joining.SecureClientAddress is null && others.All(static member => member.SecureClientAddress is not null))
             throw CliException.Usage("The other members list a TLS port, so this one needs one too. Pass --tls-port.");
 
-        await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
+        await CheckRootsAsync(call, joining, cancellationToken);
+        bool isNewVoter = existing is null && joining.IsParticipant;
+        if (isNewVoter && !call.Get(_force) && await ChangeGuard.NeedsAdmissionAsync(call, current, joining, cancellationToken))
+            Membership.ShowChanged(call, await new Admission(call, client, joining, call.Get(_wait) ?? DefaultWait).RunAsync(current, cancellationToken));
+        else
+            await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
         call.Output.Note(Invariant($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader."));
         if (existing is null)
             await AdministratorContext.AddAsync(call, joining, cancellationToken);
+        else
+            await AdministratorContext.MoveAsync(call, existing, joining, others, cancellationToken);
         if (existing is not null && (existing.ClientAddress, existing.SecureClientAddress) != (joining.ClientAddress, joining.SecureClientAddress))
             call.Output.Warning(
                 Invariant($"If member {joining.Id} is a Coordination server, it keeps its current client ports until you restart it."));
         if (joining.ClientAddress is { } plain && ClientSettings.UsesTls(await call.Connection.GetSettingsAsync(cancellationToken)))
             call.Output.Warning(Invariant($"Member {joining.Id} accepts clients without TLS on port {plain.Port} from its next start."));
         return ExitCodes.Success;
+    }
+
+    private async Task CheckRootsAsync(Invocation call, QuorumMember joining, CancellationToken cancellationToken)
+    {
+        string? problem;
+        try
+        {
+            problem = await new RetiredRoots(await _folder.OpenAsync(call, cancellationToken)).FindAsync(call.Connection, joining, cancellationToken);
+        }
+        catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException)
+        {
+            // This command needs no folder, so one that is unreadable or belongs to another ensemble is no reason to refuse.
+            return;
+        }
+
+        if (problem is null)
+            return;
+        if (!call.Get(_force))
+            throw ChangeGuard.RejectionError(problem);
+        call.Output.Warning(problem);
     }
 }
 
@@ -101,17 +137,18 @@ internal sealed class RemoveMemberCommand : CliCommand
         long id = call.Get(_id);
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         QuorumConfiguration current = await Membership.ReadAsync(client, cancellationToken);
-        if (current.Find(id) is not { } leaving)
+        QuorumMember[] others = Admission.Without(current, id);
+        if (others.Length == current.Members.Count)
             throw new CliException(ExitCodes.NotFound,
                 Invariant($"There is no member {id}. The members are {string.Join(", ", current.Members.Select(static m => m.Id))}."));
 
-        QuorumMember[] others = [.. current.Members.Where(member => member.Id != id)];
         if (!Array.Exists(others, static member => member.IsParticipant))
             throw new CliException(ExitCodes.Rejected, Invariant($"Member {id} is the last voter, so it cannot be removed."));
 
         await Membership.ChangeAsync(call, client, current, others, call.Get(_force), cancellationToken);
         call.Output.Note(Invariant($"Removed member {id}. You can now stop it."));
-        await AdministratorContext.RemoveAsync(call, leaving, cancellationToken);
+        if (current.Find(id) is { } leaving)
+            await AdministratorContext.RemoveAsync(call, leaving, cancellationToken);
         return ExitCodes.Success;
     }
 }

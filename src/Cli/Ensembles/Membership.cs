@@ -26,18 +26,24 @@ internal static class Membership
 
     /// <summary>Replaces and prints the member list. Fails if the change is unsafe or the list was changed concurrently.</summary>
     public static async Task ChangeAsync(
-        Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members, bool force,
+        Invocation call, ICoordinationClient client, QuorumConfiguration current, QuorumMember[] members, bool force,
         CancellationToken cancellationToken)
     {
         if (current.IsHierarchical)
             throw new CliException(
                 ExitCodes.Rejected, "The ensemble uses groups. Change them together with the members, with the SDK's ReconfigureAsync.");
 
+        if (!force)
+            await ChangeGuard.RequireSafeAsync(call, current, new(members, current.Version), cancellationToken);
+        ShowChanged(call, await ReplaceAsync(client, current, members, cancellationToken));
+    }
+
+    /// <summary>Replaces the member list without a safety check, and returns the new one. Fails if the list was changed concurrently.</summary>
+    public static async Task<QuorumConfiguration> ReplaceAsync(
+        ICoordinationClient client, QuorumConfiguration current, QuorumMember[] members, CancellationToken cancellationToken)
+    {
         // Send the complete member list, because an incremental reconfig rejects a member that lists no client port.
         var wanted = new QuorumConfiguration(members, current.Version);
-        if (!force)
-            await ChangeGuard.RequireSafeAsync(call, current, wanted, cancellationToken);
-
         QuorumConfiguration result;
         try
         {
@@ -55,6 +61,11 @@ internal static class Membership
             throw new CliException(CliException.CodeOf(e.Code), $"The members were not changed. {reason}", e);
         }
 
+        return result;
+    }
+
+    public static void ShowChanged(Invocation call, QuorumConfiguration result)
+    {
         Show(call, result);
         if (EnsembleChecks.VoterAdvice(result) is { } advice)
             call.Output.Warning(advice);
@@ -130,7 +141,7 @@ internal static class Membership
         ErrorCode.ReconfigDisabled => "Set reconfigEnabled=true on every member, and restart them one at a time.",
         ErrorCode.NoAuth => "This needs write permission on /zookeeper/config. Authenticate as the superuser.",
         ErrorCode.NewConfigNoQuorum =>
-            "A majority of the new members is not following the leader. Start them first, and check 'coordination status'.",
+            "A majority of the new members is not following the leader. Start them first, and check that 'coordination status' shows the leader.",
         ErrorCode.ReconfigInProgress or ErrorCode.BadVersion => "Another change came first. Check 'coordination members list', and try again.",
         ErrorCode.BadArguments when ListsTlsPort(wanted) && wanted.Members.Count(static member => member.IsParticipant) > 1 =>
             "To list a TLS port, every member must run Coordination 0.3.0 or later and be connected to the leader. Check 'coordination status'.",

@@ -31,10 +31,15 @@ internal static class ReachabilityCheck
             PortState.Rejecting => "Its port closes new connections at once, as it does when this host has reached maxClientCnxns or the server "
                 + "has reached maxCnxns. Close connections, or raise the limit. If the port is a proxy's, check the server behind it.",
             PortState.Open => "Its port accepts connections. Check the TLS options, and whether the server is paused or overloaded. "
-                + "This certificate may also have reached maxClientCnxns.",
+                + "This certificate may also have reached maxClientCnxns." + RootsAdvice(status),
             _ when IsInSync(status, server) => "The leader reports it as running. Check its client address, and the firewall.",
             _ => "Check whether its process is running. If it is, read its log, and check its address and the firewall.",
         };
+
+    private static string RootsAdvice(EnsembleStatus status) => status.Servers.Any(static other => other.Diagnostics.ContainsKey("secure_client_port"))
+        ? " If its files date from before a replacement of the authorities, it has retired roots, and admits a superuser made with the old keys. "
+            + "Give it the trust stores of another member."
+        : "";
 
     private static bool IsInSync(EnsembleStatus status, EnsembleServer server) =>
         server.Id is { } id && MemberReports.InSync(status)?.Contains(id) == true;

@@ -23,6 +23,9 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     /// <summary>The name of the application in whose chroot the command runs, or null.</summary>
     public string? Application => request.App ?? terminal.Variable("COORDINATION_APP")?.Trim();
 
+    /// <summary>The name or path of the context that <see cref="GetSettingsAsync"/> has read, or null.</summary>
+    public string? ContextName { get; private set; }
+
     /// <summary>Returns the combined settings. It reads secrets and connects only to look up the root of <see cref="Application"/>.</summary>
     public async Task<ConnectionContext> GetSettingsAsync(CancellationToken cancellationToken)
     {
@@ -171,13 +174,14 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
                 TlsKeyPassword = environment.TlsKeyPassword,
                 TlsKeyPasswordFile = environment.TlsKeyPasswordFile,
             };
+            ContextName = chosen;
             return request.Flags.Over(await store.ReadAsync(chosen, cancellationToken)).Over(secrets);
         }
 
         // If a server was specified, ignore the default context, so that the context's credentials are not sent to that server.
         ConnectionContext given = request.Flags.Over(environment);
-        string? name = terminal.Variable("COORDINATION_CONTEXT")?.Trim() ?? (given.Server is null ? store.Current : null);
-        return name is null ? given : given.Over(await store.ReadAsync(name, cancellationToken));
+        ContextName = terminal.Variable("COORDINATION_CONTEXT")?.Trim() ?? (given.Server is null ? store.Current : null);
+        return ContextName is null ? given : given.Over(await store.ReadAsync(ContextName, cancellationToken));
     }
 
     private async Task EnterApplicationAsync(string name, CancellationToken cancellationToken)

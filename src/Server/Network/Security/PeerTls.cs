@@ -34,7 +34,8 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
         string? CheckName(X509Certificate2 certificate) => !options.VerifyHostNames || !options.VerifyIncomingHostNames
             || _names.NamesAnyMember(certificate) || MemberNames.NamesAddress(certificate, remote.Address)
                 ? null
-                : $"{Describe(certificate)} contains neither a host from the member list nor the peer's address. {NameAdvice}";
+                : $"{Describe(certificate)} contains neither a host from the member list nor the peer's address. "
+                    + "If it is a new member, run 'coordination members add'. Otherwise, add the member's host to its certificate";
     }
 
     public Task<PeerStream> ConnectAsync(NetworkStream network, IPEndPoint remote, long server, CancellationToken cancellationToken)

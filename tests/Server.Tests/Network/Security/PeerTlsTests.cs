@@ -85,7 +85,7 @@ public sealed class PeerTlsTests : IDisposable
             names.AddIpAddress(IPAddress.Parse("127.0.0.9"));
             request.CertificateExtensions.Add(names.Build());
         });
-        await _pair.AssertRejectedAsync("ssl.quorum.hostnameVerification=false");
+        await _pair.AssertRejectedAsync("If it is a new member, run 'coordination members add'");
     }
 
     [Fact]
