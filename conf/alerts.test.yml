@@ -123,9 +123,9 @@ tests:
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
   - interval: 1m
     input_series:
-      - { series: 'synced_followers{job="coordination", instance="bad"}', values: '0x30' }
+      - { series: 'synced_followers{job="coordination", instance="bad"}', values: '1x30' }
       - { series: 'synced_followers{job="coordination", instance="good"}', values: '2 1 1 2x27' }
-      - { series: 'quorum_size{job="coordination", instance="bad"}', values: '1x30' }
+      - { series: 'quorum_size{job="coordination", instance="bad"}', values: '3x30' }
       - { series: 'quorum_size{job="coordination", instance="good"}', values: '3x30' }
     promql_expr_test:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationNoFaultTolerance", alertstate="firing"}[30m]))
@@ -223,3 +223,14 @@ tests:
       - expr: count by (instance) (max_over_time(ALERTS{alertname="CoordinationClientCertificateExpiring", alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+  - name: one voter raises no alert, unless the ensemble has shrunk
+    interval: 1m
+    input_series:
+      - { series: 'quorum_size{job="coordination",instance="single"}', values: 1x20 }
+      - { series: 'synced_followers{job="coordination",instance="single"}', values: 0x20 }
+      - { series: 'quorum_size{job="coordination",instance="shrunk"}', values: 3x5 1x14 }
+      - { series: 'synced_followers{job="coordination",instance="shrunk"}', values: 2x5 0x14 }
+    promql_expr_test:
+      - expr: group by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{alertname="CoordinationNoFaultTolerance",instance="shrunk"}', value: 1 }]

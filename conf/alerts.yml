@@ -31,7 +31,7 @@ groups:
           summary: "Member {{ $labels.key }} is not in sync with {{ $labels.instance }}."
           runbook: docs/server/alerts.md#coordinationfollowermissing
       - alert: CoordinationNoFaultTolerance
-        expr: synced_followers{job=~"coordination|zookeeper"} <= floor(quorum_size{job=~"coordination|zookeeper"} / 2)
+        expr: synced_followers{job=~"coordination|zookeeper"} <= floor(quorum_size{job=~"coordination|zookeeper"} / 2) and max_over_time(quorum_size{job=~"coordination|zookeeper"}[7d]) > 1
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -12,6 +12,7 @@ namespace Coordination.Cli.Ensembles;
 internal sealed class DoctorCommand : CliCommand
 {
     private readonly Option<bool> _strict = new("--strict") { Description = "Also fail on warnings." };
+    private readonly Option<bool> _allowOneVoter = ZnodeOptions.Flag("--allow-one-voter", "Accept a single voter although the members have changed.");
     private readonly FolderOptions _folder = new();
     private readonly Option<int> _maxZnodes = new("--max-znodes")
     {
@@ -25,6 +26,7 @@ internal sealed class DoctorCommand : CliCommand
             "coordination doctor --strict --json")
     {
         Add(_strict);
+        Add(_allowOneVoter);
         Add(_maxZnodes);
         Add(_folder.Directory);
     }
@@ -41,6 +43,8 @@ internal sealed class DoctorCommand : CliCommand
             throw CliException.Usage("--max-znodes must be 0 or more.");
 
         (EnsembleStatus status, List<Finding> found) = await ExamineAsync(call, cancellationToken);
+        if (call.Get(_allowOneVoter) && status.Configuration is { } members && EnsembleChecks.HasOneVoter(members))
+            found.RemoveAll(static finding => finding.Check is "voters" or "tolerance");
         Finding[] findings = [.. found.OrderByDescending(static finding => finding.Severity)];
         int errors = findings.Count(static finding => finding.Severity == Severity.Error);
         int warnings = findings.Count(static finding => finding.Severity == Severity.Warning);

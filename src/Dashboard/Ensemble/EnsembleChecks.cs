@@ -19,7 +19,7 @@ internal static class EnsembleChecks
         {
             yield return new(Severity.Note, "standalone",
                 "The server is standalone: it has the only copy of the data, and clients wait while it is down.",
-                "For production, run three members. 'coordination init' creates their files.");
+                "For production, 'coordination init' creates the files of three members, or with --members 1 of one that can grow.");
         }
 
         if (answering.Select(static server => server.Version).OfType<string>().Distinct(StringComparer.Ordinal)
@@ -42,7 +42,7 @@ internal static class EnsembleChecks
         FaultTolerance tolerance = FaultTolerance.Of(status);
         if (status.HasQuorum && tolerance.Failures is null)
             yield return new(Severity.Note, "skipped", tolerance.Summary, "Run the check where it can reach all members.");
-        if (status.Leader is not null && tolerance.Failures == 0)
+        if (status.Leader is not null && tolerance.Failures == 0 && !HasAlwaysHadOneVoter(status.Configuration))
             yield return new(Severity.Warning, "tolerance", tolerance.Summary, "Resolve the other findings before you stop a working voter.");
         if (EnsembleRisks.Unverified(tolerance) is { } unverified)
         {
@@ -50,6 +50,8 @@ internal static class EnsembleChecks
                 "A voter is verified shortly after it starts, if it runs Coordination 0.3 or later, allows mntr or diag, and answers the tool.");
         }
     }
+
+    public static bool HasOneVoter(QuorumConfiguration list) => list.Members.Count(static member => member.IsParticipant) == 1;
 
     /// <summary>Returns advice if the number of voters is unsuitable, or else null.</summary>
     public static string? VoterAdvice(QuorumConfiguration list) => list.Members.Count(static member => member.IsParticipant) switch
@@ -60,10 +62,26 @@ internal static class EnsembleChecks
         _ => null,
     };
 
+    /// <summary>The first member list has no version, or the start of an epoch. Each later one has the zxid of its transaction.</summary>
+    private static bool HasAlwaysHadOneVoter(QuorumConfiguration? list) => list is not null && HasOneVoter(list) && new Zxid(list.Version).Counter == 0;
+
+    private static Finding? VoterCount(QuorumConfiguration list)
+    {
+        const string Advice = "Use three or five voters. Change them with 'coordination members'.";
+        if (HasAlwaysHadOneVoter(list))
+        {
+            return new(Severity.Note, "voters", "The ensemble has one voter: it has the only copy of new writes, and clients wait while it is down.",
+                "Keep backups on another machine. To survive the loss of this one, add two voters with 'coordination members'.");
+        }
+
+        string advice = HasOneVoter(list) ? $"{Advice} If you want only one, pass --allow-one-voter to 'coordination doctor'." : Advice;
+        return VoterAdvice(list) is { } problem ? new(Severity.Warning, "voters", problem, advice) : null;
+    }
+
     private static IEnumerable<Finding> Members(EnsembleStatus status, QuorumConfiguration configuration)
     {
-        if (VoterAdvice(configuration) is { } problem)
-            yield return new(Severity.Warning, "voters", problem, "Use three or five voters. Change them with 'coordination members'.");
+        if (VoterCount(configuration) is { } count)
+            yield return count;
 
         QuorumMember[] voters = [.. configuration.Members.Where(static member => member.IsParticipant)];
         if (voters.GroupBy(static voter => voter.Addresses[0].Host, StringComparer.OrdinalIgnoreCase)
