@@ -50,7 +50,9 @@ internal sealed class AppAddCommand : CliCommand
         var znodes = new ApplicationZnodes(admin, application) { Guests = Identity.Parse(call, call.Get(_guests)) };
         znodes.RequireSeparate();
         var defaults = new ClientFiles(folder, folder.ApplicationFile(name));
-        var files = new ClientFiles(folder, defaults.Certificate) { Servers = _servers.Choose(call, defaults, status) };
+        var stored = new StoredAddresses(defaults);
+        AddressChoice addresses = _servers.Choose(call, folder.Servers, stored, status);
+        var files = new ClientFiles(folder, defaults.Certificate) { Servers = addresses.Servers };
         await files.PrepareAsync(application);
 
         // Changing an existing application must work while the authority is kept offline.
@@ -83,6 +85,7 @@ internal sealed class AppAddCommand : CliCommand
             ? await DefaultQuota.ApplyAsync(call, admin.Client, status, application.Root, cancellationToken)
             : null;
         files.Write();
+        stored.Record(call, addresses);
         if (authority is not null)
             await CertificateIssuer.EnsureAsync(admin, authority, issued!, files.Certificate, cancellationToken);
         Report(call, application, files, isNew, limit);

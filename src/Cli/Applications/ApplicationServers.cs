@@ -1,73 +1,137 @@
 using System.CommandLine;
-using System.Text.Json;
-using Coordination.Cli.Certificates;
 using Coordination.Client;
+using Coordination.Dashboard;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Applications;
 
+/// <summary>How an application reaches the members, and whether the user chose the addresses.</summary>
+internal sealed record AddressChoice(ConnectionContext Servers, bool IsUsers = false, string? Warning = null);
+
 /// <summary>Chooses the addresses for an application's settings. The administrator's own address may be a port-forward to one member.</summary>
 internal sealed class ApplicationServers
 {
-    public Option<string> Option { get; } =
-        new("--app-servers") { Description = "The addresses at which the application reaches the members.", HelpName = "hosts" };
+    private const string Name = "--app-servers";
+    private const string Automatic = "auto";
+    private const string Headless = "-headless";
 
-    /// <param name="files">The application's files, with the administrator's addresses.</param>
-    public ConnectionContext Choose(Invocation call, ClientFiles files, EnsembleStatus status)
+    public Option<string> Option { get; } = new(Name)
     {
-        ConnectionContext own = files.Servers;
-        if (call.Get(Option)?.Trim() is { } given)
+        Description = $"The addresses at which the application reaches the members. They stay until you pass '{Automatic}'.",
+        HelpName = "hosts",
+    };
+
+    /// <param name="own">The administrator's addresses.</param>
+    public AddressChoice Choose(Invocation call, ConnectionContext own, StoredAddresses stored, EnsembleStatus status)
+    {
+        AddressChoice choice = call.Get(Option)?.Trim() switch
         {
-            return given.Length > 0 && !given.Contains('/')
-                ? own with { Server = given, TlsServerName = null }
-                : throw CliException.Usage($"{Option.Name} needs addresses without a chroot, such as zk1:2281,zk2:2281,zk3:2281.");
+            null => Update(own, stored.Addresses, stored.Generated, status),
+            var given when given.Equals(Automatic, StringComparison.OrdinalIgnoreCase) => Current(own, earlier: null, status),
+            [_, ..] given when !given.Contains('/') => new(At(own, given), IsUsers: true),
+            _ => throw CliException.Usage($"{Name} needs addresses without a chroot, such as zk1:2281,zk2:2281,zk3:2281."),
+        };
+        if (choice.Warning is { } warning)
+            call.Output.Warning(warning);
+        if (Parse(choice.Servers.Hosts) is [var only] && ServiceOf(only.Host) is { } service)
+        {
+            call.Output.Warning(
+                "The application's settings name one pod. DNS caches its old address after a restart, so the application would lose its locks. "
+                + $"If the servers' certificate names the Service, pass {Name} {only with { Host = service }}.");
         }
 
-        if (InCluster(own, status) is { } pods)
-            return pods with { Server = ReadEarlier(files.Context, own) ?? pods.Server };
-        if (ServerFeature.LeftOut(status) is [])
-            return own;
-
-        string? members = ReadEarlier(files.Context, own) ?? AddressesOf(status.Configuration!.Members, own);
-        call.Output.Warning(members is null
-            ? $"The application's settings name only {own.Hosts}. To name every member, pass {Option.Name}."
-            : $"The application's settings name {members}. If it needs other addresses, pass {Option.Name}.");
-        return members is null ? own : own with { Server = members, TlsServerName = null };
+        return choice;
     }
 
-    /// <summary>Returns the addresses of the chart's pods if the administrator reaches them through forwarded ports, and otherwise null.</summary>
+    /// <summary>Returns the members' current addresses, unless the user chose the earlier ones.</summary>
+    /// <param name="earlier">The addresses in the application's folder.</param>
+    /// <param name="generated">See <see cref="StoredAddresses.Generated"/>.</param>
+    public static AddressChoice Update(ConnectionContext own, string? earlier, string? generated, EnsembleStatus status)
+    {
+        AddressChoice current = Current(own, earlier, status);
+        if (earlier is null || !IsUsers(earlier))
+            return current;
+
+        string? warning = earlier == current.Servers.Hosts
+            ? current.Warning
+            : $"The application's settings keep the addresses that you chose, {earlier}. To use {current.Servers.Hosts}, pass {Name} {Automatic}.";
+        return new(At(own, earlier), IsUsers: true, warning);
+
+        bool IsUsers(string addresses) => generated switch
+        {
+            "" => true,
+
+            // An interrupted run, or another release of the tool, may have written these without a record.
+            _ when addresses == current.Servers.Hosts => false,
+
+            // Releases without the record wrote the administrator's addresses, or in a cluster those of the pods.
+            null => addresses != own.Hosts && InCluster(own, status) is not null && Parse(addresses).Any(static address => ServiceOf(address.Host) is null),
+            _ => addresses != generated,
+        };
+    }
+
+    /// <summary>Returns the addresses inside the cluster if the administrator reaches the chart's pods through forwarded ports, and otherwise null.</summary>
     public static ConnectionContext? InCluster(ConnectionContext own, EnsembleStatus status)
     {
         string[] hosts = [.. status.Configuration?.Members.Select(static member => member.Addresses[0].Host) ?? []];
         string? port = status.Servers.Select(static server => server.Diagnostics.GetValueOrDefault("secure_client_port")).OfType<string>().FirstOrDefault();
-        bool arePods = hosts is [_, ..] && Array.TrueForAll(hosts, IsPod);
+        bool arePods = hosts is [_, ..] && Array.TrueForAll(hosts, static host => ServiceOf(host) is not null);
         bool isForwarded = own.Hosts.Split(',').All(static host => Uri.TryCreate($"http://{host.Trim()}", UriKind.Absolute, out Uri? uri) && uri.IsLoopback);
-        return arePods && isForwarded && own.Tls == true && port is not null
-            ? own with { Server = string.Join(',', hosts.Select(host => $"{host}:{port}")), TlsServerName = null }
-            : null;
+        if (!arePods || !isForwarded || own.Tls != true || port is null)
+            return null;
 
-        static bool IsPod(string host) => host.Split('.') is [_, var service, _, "svc", ..] && service.EndsWith("-headless", StringComparison.Ordinal);
+        // Only the Service keeps its address while the only voter restarts. The administrator's connection proves that the certificate names it.
+        string service = ServiceOf(hosts[0])!;
+        bool usesService = EnsembleChecks.HasOneVoter(status.Configuration!) && SameHost(service, own.TlsServerName);
+        return At(own, string.Join(',', (usesService ? [service] : hosts).Select(host => $"{host}:{port}")));
     }
 
-    /// <summary>Assumes the administrator's port for a member that lists none. Returns null if that gives two members one address.</summary>
+    /// <summary>A member that lists no port gets that of its host in <paramref name="own"/>, or else the first. Returns null if two get one address.</summary>
     public static string? AddressesOf(IEnumerable<QuorumMember> members, ConnectionContext own)
     {
-        int ownPort = Uri.TryCreate($"zk://{own.Hosts.Split(',')[0].Trim()}", UriKind.Absolute, out Uri? uri) && uri.Port > 0 ? uri.Port : 2181;
+        HostPort[] known = Parse(own.Hosts);
         HostPort[] addresses =
         [
             .. from member in members
+               let host = member.Addresses[0].Host
                let listed = own.Tls == true ? member.SecureClientAddress : member.ClientAddress
-               select new HostPort(member.Addresses[0].Host, listed?.Port ?? ownPort),
+               select new HostPort(host, listed?.Port ?? known.FirstOrDefault(address => SameHost(address.Host, host), known[0]).Port),
         ];
         return addresses.Distinct().Count() == addresses.Length ? string.Join(',', addresses) : null;
     }
 
-    /// <summary>Returns the addresses that an earlier run wrote, unless they are the administrator's own.</summary>
-    private static string? ReadEarlier(string context, ConnectionContext own)
+    private static AddressChoice Current(ConnectionContext own, string? earlier, EnsembleStatus status)
     {
-        using JsonDocument document = InputFile.ParseJson(File.Exists(context) ? CertificateFile.ReadText(context) : "{}", context);
-        if (document.RootElement.ValueKind != JsonValueKind.Object || !document.RootElement.TryGetProperty("server", out JsonElement server))
-            return null;
-        return server.ToString().Split('/')[0] is [_, ..] hosts && hosts != own.Hosts ? hosts : null;
+        if (InCluster(own, status) is { } inCluster)
+            return new(inCluster);
+        if (ServerFeature.LeftOut(status) is [])
+            return new(own);
+
+        return FromMemberList(status.Configuration!, own, earlier) is { } members
+            ? new(At(own, members), Warning: $"The application's settings name {members}. If it needs other addresses, pass {Name}.")
+            : new(own, Warning: $"The application's settings name only {own.Hosts}. To name every member, pass {Name}.");
     }
+
+    /// <summary>The earlier addresses supply the ports. They stay if they share no host with the list, which may name a private network.</summary>
+    private static string? FromMemberList(QuorumConfiguration list, ConnectionContext own, string? earlier)
+    {
+        if (earlier is null || earlier == own.Hosts)
+            return AddressesOf(list.Members, own);
+
+        bool sharesHost = Parse(earlier).Any(address => list.Members.Any(member => SameHost(member.Addresses[0].Host, address.Host)));
+        return sharesHost ? AddressesOf(list.Members, At(own, earlier)) ?? earlier : earlier;
+    }
+
+    /// <summary>Returns the name of the chart's Service for that of a pod, and null for any other host.</summary>
+    private static string? ServiceOf(string host) =>
+        host.Split('.') is [_, var service, _, "svc", ..] labels && service.EndsWith(Headless, StringComparison.Ordinal)
+            ? $"{service[..^Headless.Length]}.{string.Join('.', labels[2..])}"
+            : null;
+
+    private static ConnectionContext At(ConnectionContext own, string addresses) => own with { Server = addresses, TlsServerName = null };
+
+    private static bool SameHost(string left, string? right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
+
+    private static HostPort[] Parse(string addresses) =>
+        [.. addresses.Split(',', StringSplitOptions.TrimEntries).Select(static text => HostPort.TryParse(text, out HostPort parsed) ? parsed : new(text, 2181))];
 }
