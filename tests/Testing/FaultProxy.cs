@@ -45,21 +45,23 @@ public sealed class FaultProxy : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<int, FaultLink> _links = new();
     private readonly Task _accepting;
+    private readonly IPAddress _host;
     private int _accepted;
 
-    private FaultProxy(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay>? createRelay)
+    private FaultProxy(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay>? createRelay, IPEndPoint? address = null)
     {
         Connect = connect;
         CreateRelay = createRelay;
-        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _listener.Bind(address ?? new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen(512);
+        _host = address?.Address ?? IPAddress.Loopback;
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
         _accepting = Task.Run(AcceptAsync);
     }
 
     public int Port { get; }
 
-    public string ConnectionString => $"127.0.0.1:{Port}";
+    public string ConnectionString => $"{_host}:{Port}";
 
     public int AcceptedConnections => Volatile.Read(ref _accepted);
 
@@ -94,7 +96,8 @@ public sealed class FaultProxy : IAsyncDisposable
     /// <summary>
     /// Starts a proxy that forwards raw bytes through one relay per connection. Filters, delays and black holes do not apply.
     /// </summary>
-    public static FaultProxy Start(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay> createRelay) => new(connect, createRelay);
+    public static FaultProxy Start(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay> createRelay, IPEndPoint? address = null) =>
+        new(connect, createRelay, address);
 
     /// <summary>Opens a proxy's connection to its target server.</summary>
     public static async Task<Socket> ConnectAsync(IPEndPoint target, CancellationToken cancellationToken, int? receiveBuffer = null)

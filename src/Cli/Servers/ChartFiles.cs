@@ -47,7 +47,7 @@ internal static class ChartFiles
 
     private static string ValuesOf(ChartPlan plan) => $"""
         # Values for the Helm release {plan.Release} in the namespace {plan.Namespace}. This file contains no secret.
-        {(plan.Replicas == 1 ? "replicas: 1\n" : "")}clusterDomain: "{plan.ClusterDomain}"
+        {(plan.Replicas == 1 ? "# When you add voters, raise replicas here too.\nreplicas: 1\n" : "")}clusterDomain: "{plan.ClusterDomain}"
         tls:
           issuedFor: "{plan.PodWildcard}"
           combinedPem: true

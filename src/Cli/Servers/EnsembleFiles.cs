@@ -114,6 +114,9 @@ internal static class EnsembleFiles
     {
         string keys = member.ConfigDirectory;
         string Loopback(string key) => member.IsLoopback ? $"\n{key}={member.Host}" : "";
+
+        // Many machines resolve their own name to a loopback address. A single member would not notice that until others try to join.
+        string listening = plan.Members is [{ IsLoopback: false }] ? "\nquorumListenOnAllIPs=true" : "";
         IEnumerable<string> servers = plan.Members.Select(static other =>
             Invariant($"server.{other.Id}={new QuorumAddress(other.Host, other.Ports.Quorum, other.Ports.Election)}"));
         return Invariant($"""
@@ -156,7 +159,7 @@ internal static class EnsembleFiles
             admin.rateLimiterIntervalInMS=0
 
             # Members authenticate each other with TLS.
-            sslQuorum=true
+            sslQuorum=true{listening}
             ssl.quorum.keyStore.location={keys}/member.pem
             ssl.quorum.trustStore.location={keys}/members-ca.pem
             sslQuorumReloadCertFiles=true

@@ -12,7 +12,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     private readonly List<RunningProcess> _processes = [];
     private readonly Dictionary<int, RunningProcess> _members = [];
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
-    private readonly int[] _clientPorts = LoopbackPort.Free(3);
+    private int[] _clientPorts = LoopbackPort.Free(3);
 
     /// <summary>The tool of this build, or the one in <c>COORDINATION_TOOL_PROGRAM</c>.</summary>
     public static string CurrentTool { get; } = Environment.GetEnvironmentVariable("COORDINATION_TOOL_PROGRAM") is { Length: > 0 } published
@@ -75,7 +75,7 @@ public sealed class ProductionEnsemble : IAsyncDisposable
     /// <summary>Starts a command that keeps running, such as <c>ui</c>. It is killed with the fixture.</summary>
     public RunningProcess Start(params string[] arguments) => Own(RunningProcess.Start(Tool, arguments, In("")));
 
-    /// <summary>Stops a member if it is running, starts it, and waits until all three serve.</summary>
+    /// <summary>Stops a member if it is running, starts it, and waits until all members serve.</summary>
     public async Task RestartMemberAsync(int id)
     {
         await _members[id].StopAsync(Hang.Limit);
@@ -135,12 +135,16 @@ public sealed class ProductionEnsemble : IAsyncDisposable
 
     private async Task<string> RunLineAsync(string line)
     {
-        static string Ports() => string.Join(',', LoopbackPort.Free(3));
+        string Ports() => string.Join(',', LoopbackPort.Free(_clientPorts.Length));
         switch (line.Split(' '))
         {
             case ["coordination", "init"]:
                 return await SucceedAsync(
                     "init", "--client-port", string.Join(',', _clientPorts), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports());
+            case ["coordination", "init", "--members", "1", "--hosts", _]:
+                _clientPorts = _clientPorts[..1];
+                return await SucceedAsync(
+                    "init", "--members", "1", "--client-port", $"{_clientPorts[0]}", "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports());
             case ["coordination", "serve", var file]:
                 _members.Add(_members.Count + 1, Start(["serve", file, .. Timeouts, .. MemberArguments(_members.Count + 1)]));
                 if (_members.Count == _clientPorts.Length)

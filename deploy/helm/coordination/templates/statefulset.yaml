@@ -6,6 +6,8 @@ and a rollout fits the five minutes of `helm --wait`. Pods that this upgrade add
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coordination.name" .) | dig "spec" "replicas" 0 -}}
 {{- $voters := min .Values.replicas ($running | default .Values.replicas) -}}
 {{- $pause := include "coordination.value" (list . "minReadySeconds" (index (list 0 35 18 12) (div $voters 2))) -}}
+{{- /* One voter that gains pods needs the pause from now on. Its readiness must not wait, because its clients depend on the Service. */ -}}
+{{- $outgrowsOne := and (eq $voters 1) (gt (int .Values.replicas) 1) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -21,7 +23,7 @@ spec:
     start: 1
   # The first member cannot become ready until the others run. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ $pause }}
+  minReadySeconds: {{ ternary (include "coordination.value" (list . "minReadySeconds" 35)) $pause $outgrowsOne }}
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -114,7 +116,8 @@ spec:
             # Before 1.34, Kubernetes ignores minReadySeconds in a StatefulSet with the policy Parallel.
             initialDelaySeconds: {{ $pause }}
             {{- end }}
-            periodSeconds: 5
+            {{- /* The clients of one voter have no server until the Service lists it again. */}}
+            periodSeconds: {{ ternary 1 5 (eq $voters 1) }}
             timeoutSeconds: 6
             failureThreshold: 2
           resources:

@@ -17,8 +17,9 @@ internal sealed class Administrator(Installation zk) : IAsyncDisposable
 
     public string PathOf(string name) => Tool.Directory.Combine(name);
 
-    public Task<CommandResult> InitAsync(string directory = "ensemble") => Tool.SucceedAsync(
-        "init", directory, "--helm-release", "zk", "--namespace", zk.Namespace, "--client-port", PortsOf("client"), "--admin-port", PortsOf("admin"));
+    public Task<CommandResult> InitAsync(string directory = "ensemble", int members = 3) => Tool.SucceedAsync(
+        "init", directory, "--helm-release", "zk", "--namespace", zk.Namespace, "--members", $"{members}",
+        "--client-port", PortsOf("client", members), "--admin-port", PortsOf("admin", members));
 
     /// <summary>Runs a command with the context of <c>coordination init</c>.</summary>
     public Task<CommandResult> RunAsync(params string[] arguments) => Tool.RunAsync([.. arguments, "--context", "ensemble/context.json"]);
@@ -37,5 +38,5 @@ internal sealed class Administrator(Installation zk) : IAsyncDisposable
             ? FaultProxy.ConnectAsync(new IPEndPoint(IPAddress.Parse(pod.Address), pod.Port(port)), token)
             : throw new SocketException((int)SocketError.ConnectionRefused);
 
-    private string PortsOf(string port) => string.Join(',', Enumerable.Range(1, 3).Select(id => Forwards[(id, port)].Port));
+    private string PortsOf(string port, int members) => string.Join(',', Enumerable.Range(1, members).Select(id => Forwards[(id, port)].Port));
 }

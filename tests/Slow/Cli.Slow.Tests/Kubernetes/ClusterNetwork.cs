@@ -19,12 +19,17 @@ internal sealed class ClusterNetwork(string space) : IDisposable
     /// </summary>
     public TimeSpan DnsCacheTime { get; set; }
 
+    /// <summary>The address of the Service that is not headless. If it is null, that Service's name resolves to the ready pods.</summary>
+    public string? ClusterIp { get; set; }
+
     public string NextAddress() => $"127.0.0.{++_addresses + 1}";
 
     /// <summary>Records the current DNS names, and gives each pod the cached ones.</summary>
     public void Publish(Pod[] pods, JsonNode[] services)
     {
-        _records.Add((Stopwatch.GetTimestamp(), [.. pods.SelectMany(pod => RecordsOf(pod, services))]));
+        ILookup<bool, JsonNode> hasAddress = services.ToLookup(service => ClusterIp is not null && service.Text("spec.clusterIP") != "None");
+        IEnumerable<string> stable = hasAddress[true].Select(service => Line(ClusterIp!, service.Name()));
+        _records.Add((Stopwatch.GetTimestamp(), [.. pods.SelectMany(pod => RecordsOf(pod, [.. hasAddress[false]])), .. stable]));
         while (_records.Count > 1 && Stopwatch.GetElapsedTime(_records[1].Time) >= DnsCacheTime)
             _records.RemoveAt(0);
 
@@ -86,5 +91,7 @@ internal sealed class ClusterNetwork(string space) : IDisposable
         }
     }
 
-    private string Line(Pod pod, string name) => $"{pod.Address} {name}.{space}.svc.cluster.local {name}.{space}.svc {name}.{space} {name}";
+    private string Line(Pod pod, string name) => Line(pod.Address, name);
+
+    private string Line(string address, string name) => $"{address} {name}.{space}.svc.cluster.local {name}.{space}.svc {name}.{space} {name}";
 }

@@ -81,19 +81,31 @@ internal sealed class Installation : IAsyncDisposable
         await ServesAsync(replicas);
     }
 
+    /// <summary>Gives the client Service an address of its own, which forwards to the ready pods until the result is disposed.</summary>
+    public FaultProxy StartClusterIp()
+    {
+        Kubelet.Network.ClusterIp = "127.0.255.1";
+        return FaultProxy.Start(ConnectToReadyPodAsync, static () => LinkProxy.Forward(), new(IPAddress.Parse(Kubelet.Network.ClusterIp), Ports["client"]));
+    }
+
+    public Task InstallSecuredAsync(params string[] values) => InstallSecuredAsync(3, values);
+
     /// <summary>
-    /// Ends the workload, and installs three members from the files of <c>coordination init</c>. Adds the application <c>orders</c>, whose
+    /// Ends the workload, and installs the members from the files of <c>coordination init</c>. Adds the application <c>orders</c>, whose
     /// settings directory is the Secret <see cref="OrdersSecret"/>.
     /// </summary>
-    public async Task InstallSecuredAsync(params string[] values)
+    public async Task InstallSecuredAsync(int replicas, params string[] values)
     {
         await Workload.DisposeAsync();
         _workload = null;
-        await Administrator.InitAsync();
+        await Administrator.InitAsync(members: replicas);
         await ApplySecretsAsync();
         await HelmAsync(
-            ["install", "zk", Chart, "--values", Administrator.PathOf("ensemble/values.yaml"), .. Values(3), .. values.Select(static value => $"--set={value}")]);
-        await ServesAsync(3);
+        [
+            "install", "zk", Chart, "--values", Administrator.PathOf("ensemble/values.yaml"), .. Values(replicas),
+            .. values.Select(static value => $"--set={value}"),
+        ]);
+        await ServesAsync(replicas);
         await Administrator.SucceedAsync("app", "add", "orders");
         await KubectlAsync(["create", "secret", "generic", OrdersSecret, $"--from-file={Administrator.PathOf("ensemble/apps/orders")}"]);
     }
