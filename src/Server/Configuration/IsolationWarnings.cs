@@ -1,10 +1,16 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>Finds the settings that let a client get around inherited ACLs or a revocation.</summary>
+/// <summary>Finds the settings that let a client get around TLS, inherited ACLs or a revocation.</summary>
 internal static class IsolationWarnings
 {
     public static IEnumerable<string> For(CoordinationServerOptions options)
     {
+        if (options.HasUnrequestedPlainPort)
+        {
+            yield return "the settings have a TLS port and no clientPort, but port 2181 still accepts clients without TLS on loopback. To close it, "
+                + "also call AddCoordinationServer(options => options.PlainPort = false). To open it on clientPortAddress, set clientPort";
+        }
+
         if (options.Security.IgnoreRevocations)
             yield return "coordination.ignoreRevocations is on, so revoked certificates can connect. Remove it once you have regained access";
         if (!options.Security.InheritAcls)

@@ -80,6 +80,8 @@ internal sealed class ServerListeners : IAsyncDisposable
         IPAddress secureAddress = _options is { Tls.ListenHost: { } secureHost, Ensemble.Members: not null }
             ? ClientSettings.Preferred(await _addresses.WaitAsync(secureHost, cancellationToken))!
             : _options.Tls.ListenAddress ?? address;
+        if (_options.HasUnrequestedPlainPort && !IPAddress.IsLoopback(address))
+            address = IPAddress.Loopback;
         _certificates?.BeginWatching();
         _reserve.TryHold();
         IPEndPoint? client = null;

@@ -6,10 +6,11 @@ public sealed partial class CoordinationServerOptions
 {
     /// <summary>
     /// Whether the server listens on <see cref="Port"/>. If false, it listens only on the <see cref="Tls"/> port. Ignored if there is no
-    /// TLS port.
+    /// TLS port. If a configuration section has a TLS port, and neither this property nor <see cref="Port"/> is set, the plain-text port
+    /// listens only on loopback.
     /// </summary>
     /// <value>Default: true. With a <c>zoo.cfg</c>, true only if the file sets <c>clientPort</c>.</value>
-    public bool PlainPort { get; set; } = true;
+    public bool PlainPort { get; set => (field, IsPlainPortChosen) = (value, true); } = true;
 
     /// <summary>The TLS settings for client connections.</summary>
     /// <value>Default: TLS is off.</value>
@@ -21,6 +22,14 @@ public sealed partial class CoordinationServerOptions
 
     /// <summary>Whether to open <see cref="Port"/>. <see cref="PlainPort"/> is ignored if the TLS settings need that port.</summary>
     internal bool ListensOnClientPort => PlainPort || Tls.OnClientPort || Tls.Port is null;
+
+    /// <summary>Whether a key, a member line or code has set <see cref="Port"/> or <see cref="PlainPort"/>.</summary>
+    internal bool IsPlainPortChosen { get; set; }
+
+    internal bool SectionHasTlsPort { get; set; }
+
+    /// <summary>Whether the plain-text port is open although the same keys in a <c>zoo.cfg</c> would accept only TLS.</summary>
+    internal bool HasUnrequestedPlainPort => SectionHasTlsPort && !IsPlainPortChosen && Tls is { Port: not null, OnClientPort: false };
 
     /// <summary>Whether TLS for clients is on, or may be turned on when this server finds its entry in the member list.</summary>
     internal bool ExpectsTls => Tls.IsOn || Ensemble.Servers.Values.Any(static member => member?.SecureClientAddress is not null);
