@@ -40,6 +40,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _metrics = new(services?.MeterFactory, services?.Name, _options.DisableMetrics);
         AclSelector access = new(_options.DefaultAccess, services?.ChooseAccess);
         _loop = new(_options, time, services, _log, _metrics);
+        _loop.Failures.HostedServer = services?.HostedServer;
         _lifetime = new(this, _options, _loop, access, _metrics, _log) { Endpoint = endpoint };
         _metrics.Show(_loop);
         CoordinationDiagnostics.SetLogger(this, _log);

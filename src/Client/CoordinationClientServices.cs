@@ -57,6 +57,8 @@ public sealed class CoordinationClientServices
     /// <summary>Gets the in-process server to connect to when the connection string is empty.</summary>
     public ICoordinationEndpoint? Endpoint { get; init; }
 
+    internal IHostedServer? HostedServer { get; init; }
+
     internal ClientTime Time { get; set; } = ClientTime.System;
 
     /// <summary>The host name resolver, or null to use the system's.</summary>

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -36,6 +37,10 @@ internal sealed class ConnectionAtStart(IServiceProvider services, string option
         CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(optionsName);
         if (inProcess != (options.ConnectionString.Length == 0))
             return;
+
+        // The quorum may need this host's own member, whose hosted service can come after this one.
+        if (options.WaitForConnectionAtStart && services.GetService<IHostedServer>() is { } server)
+            await server.StartAsync(cancellationToken);
 
         // Recovery must not wait for this instance's first call, because other instances may be waiting for its predecessor's locks.
         if (options.WaitForConnectionAtStart)

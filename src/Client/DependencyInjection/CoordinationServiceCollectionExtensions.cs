@@ -150,6 +150,8 @@ public static class CoordinationServiceCollectionExtensions
         CoordinationHooks hooks = services.GetRequiredService<IOptionsMonitor<CoordinationHooks>>().Get(builder.OptionsName);
         hooks = new EmbeddedServerRules(services, builder).Apply(hooks, options);
         SettingsDirectoryRules.WarnOfUnknownSource(options, services);
+        IHostedServer? hosted = BuildTool.Current is null && options.ConnectionString.Length > 0 ? HostedServerOf(services, builder) : null;
+        hosted?.StartIfEarly();
         return new(options, new()
         {
             Logger = CoordinationBuilder.LoggerOf(services),
@@ -161,6 +163,17 @@ public static class CoordinationServiceCollectionExtensions
             ChooseAccess = hooks.ChooseAccess,
             Time = hooks.Time,
             Endpoint = CoordinationBuilder.EndpointOf(services, builder.ServiceKey),
+            HostedServer = hosted,
         });
+    }
+
+    private static IHostedServer? HostedServerOf(IServiceProvider services, CoordinationBuilder builder)
+    {
+        IHostedServer? server = services.GetService<IHostedServer>();
+        if (server is null)
+            builder.HadClientWithoutServer = true;
+        else if (builder.HadClientWithoutServer && server.StartsEarly)
+            CoordinationBuilder.LoggerOf(services).ServerRegisteredTooLate();
+        return server;
     }
 }

@@ -104,6 +104,13 @@ internal static partial class Log
     public static partial void EnsembleReplaced(this ILogger logger, string environment);
 
     [LoggerMessage(
+        55,
+        LogLevel.Warning,
+        "The client was used before this application's own server was registered, as with LoadImmediately. The application cannot start "
+        + "while the quorum needs that server. Register the server first")]
+    public static partial void ServerRegisteredTooLate(this ILogger logger);
+
+    [LoggerMessage(
         51,
         LogLevel.Warning,
         "{Key} from {Provider} overrides the connection string in the folder that {Setting} names. That provider may have read it from "

@@ -10,6 +10,8 @@ internal static class ConfigurationFailure
     public static string Timeout(CoordinationConfigurationSource source, TimeSpan timeout, bool hasConnected, Exception? last)
     {
         string what = $"{TimeoutText.After(timeout)} {(hasConnected ? "reading from" : "connecting to")} '{source.ConnectionString}'.";
+        if (!hasConnected && source.Registration.Client?.ConnectionProblem is { Length: > 0 } problem)
+            what += $" {problem}";
         if (PoolStarvation.Describe(source.Time) is { } starvation)
             what += $" {starvation}";
         else if (hasConnected && last is not (null or TimeoutException))

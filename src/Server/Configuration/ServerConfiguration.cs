@@ -12,8 +12,10 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
     /// <summary>Reads all sources. The command line overrides the environment, and the environment overrides the file.</summary>
     /// <param name="file">A <c>zoo.cfg</c>, or null if the command line names none.</param>
     /// <param name="arguments">Arguments of the form <c>-Dname=value</c>.</param>
+    /// <param name="configure">Applies the settings of an application that hosts the server. They override all sources.</param>
     /// <exception cref="ServerConfigurationException">The configuration is invalid. The message has one line for each problem.</exception>
-    public static ServerConfiguration Read(string? file, IEnumerable<string> arguments, IDictionary environment)
+    public static ServerConfiguration Read(
+        string? file, IEnumerable<string> arguments, IDictionary environment, Action<CoordinationServerOptions>? configure = null)
     {
         ImageEnvironment image = new(environment);
         file ??= image.FindFile();
@@ -32,6 +34,7 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         reader.ApplyEnvironment(environment);
         foreach (string argument in arguments)
             reader.ApplyDefinition(argument, SettingsReader.CommandLine);
+        configure?.Invoke(options);
         reader.ReportRefused();
 
         if (usesImage)

@@ -6,12 +6,34 @@ using Coordination.Server.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Extension methods that run a coordination server in a .NET host.</summary>
 public static class CoordinationServerServiceCollectionExtensions
 {
+    /// <summary>
+    /// Runs a server from a <c>zoo.cfg</c>, such as one that <c>coordination init</c> wrote. The file and the environment variables are read
+    /// as <c>coordination serve</c> reads them. The server stops after the host's other services. If it fails, it stops the host.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="path">The file, or the folder that contains <c>zoo.cfg</c>. A relative path starts at the working directory.</param>
+    /// <param name="configure">Overrides settings other than the members and the id, or null.</param>
+    /// <param name="startEarly">
+    /// Whether the server starts as soon as the container creates a client, so that code which runs before the host starts can reach a
+    /// quorum that needs this member. Otherwise it starts with the host. Build tools never start it.
+    /// </param>
+    /// <returns><paramref name="services"/>, for chaining.</returns>
+    public static IServiceCollection AddCoordinationServerFromFile(
+        this IServiceCollection services, string path, Action<CoordinationServerOptions>? configure = null, bool startEarly = true)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        string fullPath = Path.GetFullPath(path);
+        return services.AddCoordinationServer(configure, startEarly)
+            .AddTransient<IOptionsFactory<CoordinationServerOptions>>(provider => new FileOptionsFactory(fullPath, provider));
+    }
+
     /// <summary>
     /// Runs a server for the lifetime of the host. The server is standalone unless <see cref="CoordinationServerOptions.Ensemble"/> lists
     /// members. It starts before the host's other services, without waiting for other members, and stops after them. If the server fails,
@@ -26,6 +48,7 @@ public static class CoordinationServerServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<CoordinationServerOptions>().Configure(configure ?? (static _ => { }));
         services.TryAddSingleton<HostedCoordinationServer>();
+        services.TryAddSingleton<IHostedServer>(static provider => provider.GetRequiredService<HostedCoordinationServer>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, HostedCoordinationServer>(
             static provider => provider.GetRequiredService<HostedCoordinationServer>()));
         return services;
@@ -44,6 +67,29 @@ public static class CoordinationServerServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(section);
         return services.AddCoordinationServer(options => SectionReader.Read(section, options));
     }
+
+    /// <summary>Runs a server with settings from code, and chooses when it starts.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="configure">Configures the server, or null for the defaults.</param>
+    /// <param name="startEarly">
+    /// Whether the server starts as soon as the container creates a client, so that code which runs before the host starts can reach a
+    /// quorum that needs this member. The server's settings then cannot come from stored configuration.
+    /// </param>
+    /// <returns><paramref name="services"/>, for chaining.</returns>
+    public static IServiceCollection AddCoordinationServer(
+        this IServiceCollection services, Action<CoordinationServerOptions>? configure, bool startEarly) =>
+        services.AddCoordinationServer(configure).AddSingleton(new HostedServerStart(startEarly));
+
+    /// <summary>Runs a server with settings from a configuration section, and chooses when it starts.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="section">The configuration section. Settings that it omits keep their defaults.</param>
+    /// <param name="startEarly">
+    /// Whether the server starts as soon as the container creates a client, so that code which runs before the host starts can reach a
+    /// quorum that needs this member. The server's settings then cannot come from stored configuration.
+    /// </param>
+    /// <returns><paramref name="services"/>, for chaining.</returns>
+    public static IServiceCollection AddCoordinationServer(this IServiceCollection services, IConfiguration section, bool startEarly) =>
+        services.AddCoordinationServer(section).AddSingleton(new HostedServerStart(startEarly));
 
     /// <summary>
     /// Runs an embedded server for the lifetime of the host and registers its address. A client in the same host connects to it unless the

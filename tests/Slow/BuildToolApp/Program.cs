@@ -7,7 +7,7 @@ string files = builder.Configuration["Files"]!;
 if (builder.Configuration.GetValue<bool>("Embedded"))
     builder.Services.AddEmbeddedCoordinationServer(options => options.DataDirectory = Path.Combine(files, "data"));
 if (builder.Configuration.GetValue<bool>("Member"))
-    builder.Services.AddCoordinationServer(options => (options.DataDirectory, options.Port) = (Path.Combine(files, "data"), 0));
+    builder.Services.AddCoordinationServer(options => (options.DataDirectory, options.Port) = (Path.Combine(files, "data"), 0), startEarly: true);
 builder.AddCoordination()
     .AddConfiguration("/config", source =>
     {

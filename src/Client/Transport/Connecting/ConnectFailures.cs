@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Client;
 
 /// <summary>The latest connection failure of each server, for exception messages and the log. Thread-safe.</summary>
@@ -7,6 +9,9 @@ internal sealed class ConnectFailures
 
     private readonly List<(string Server, string Reason)> _last = [];
     private volatile string _advice = "";
+
+    /// <summary>The server in the client's own application, or null.</summary>
+    public IHostedServer? HostedServer { get; set; }
 
     /// <summary>Sets a sentence that follows the failures until they are cleared.</summary>
     public void Advise(string advice) => _advice = " " + advice;
@@ -29,7 +34,9 @@ internal sealed class ConnectFailures
         _advice = "";
     }
 
-    public string Describe()
+    public string Describe() => HostedServer?.StartProblem is { } problem ? $"{DescribeAttempts()} {problem}" : DescribeAttempts();
+
+    private string DescribeAttempts()
     {
         lock (_last)
         {

@@ -30,6 +30,8 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Erro
             if (HostClient.Connect(container, source, temporary) is not null)
                 return null;
 
+            // The message of a timeout asks the source's client why it is not connected.
+            final.Client = temporary.Client;
             using var provider = new CoordinationConfigurationProvider(source, temporary);
             provider.Load();
             return new(provider.Values, Error: null);
@@ -42,6 +44,7 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Erro
         }
         finally
         {
+            final.Client = null;
             Task.WaitAny(Task.Run(() => container.DisposeAsync().AsTask()));
         }
     }

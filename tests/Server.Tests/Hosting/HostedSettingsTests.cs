@@ -1,0 +1,153 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Configuration;
+using Coordination.Server.Hosting;
+using Coordination.Server.Network;
+using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Server.Tests.Hosting;
+
+public sealed class HostedSettingsTests : IDisposable
+{
+    private readonly TempDirectory _directory = new();
+    private readonly FakeLoggerProvider _log = new();
+    private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(null);
+    private readonly string[] _common;
+
+    public HostedSettingsTests()
+    {
+        using TestAuthority authority = new();
+        using X509Certificate2 certificate = authority.Issue("CN=server", use: TestAuthority.ServerUse);
+        TestAuthority.WritePem(PathOf("server.pem"), certificate);
+        File.WriteAllText(PathOf("ca.pem"), authority.Root.ExportCertificatePem());
+        _common =
+        [
+            $"dataDir={PathOf("data")}", "preAllocSize=64",
+            $"ssl.keyStore.location={PathOf("server.pem")}", $"ssl.trustStore.location={PathOf("ca.pem")}",
+        ];
+        _builder.Logging.AddProvider(_log);
+    }
+
+    public void Dispose()
+    {
+        _log.Dispose();
+        _directory.Dispose();
+    }
+
+    [Theory]
+    [InlineData("secureClientPort=0", "", true)]
+    [InlineData("zookeeper:SECURECLIENTPORT=0", "", true)]
+    [InlineData("server:1=127.0.0.1:1:2;;{tls}", "", true)]
+    [InlineData("secureClientPort=0 clientPort=2181", "", false)]
+    [InlineData("secureClientPort=0 client.portUnification=true", "", false)]
+    [InlineData("server:1=127.0.0.1:1:2;{plain};{tls}", "", false)]
+    [InlineData("secureClientPort=-1", "", false)]
+    [InlineData("secureClientPort=0", "Port", false)]
+    [InlineData("secureClientPort=0", "PlainPort", false)]
+    [InlineData("tickTime=2000", "Tls", false)]
+    public async Task Section_with_a_TLS_port_exposes_a_plain_port_only_on_request(string keys, string setInCode, bool isConfined)
+    {
+        // Listening on all interfaces makes the firewalls of other systems ask the user.
+        LinuxOnly.Require();
+        using ReservedPort plain = new(), tls = new();
+        keys = keys.Replace("{plain}", $"{plain.Port}", StringComparison.Ordinal).Replace("{tls}", $"{tls.Port}", StringComparison.Ordinal);
+        _builder.Services.AddCoordinationServer(Section(["clientPortAddress=0.0.0.0", .. keys.Split(' ')]));
+        _builder.Services.AddCoordinationServer(setInCode switch
+        {
+            "Port" => static options => options.Port = 2181,
+            "PlainPort" => static options => options.PlainPort = true,
+            "Tls" => static options => options.Tls.Port = 0,
+            _ => (Action<CoordinationServerOptions>?)null,
+        });
+
+        // Use a free port in place of 2181, without asking for one.
+        _builder.Services.AddCoordinationServer(static options => (options.Port, options.IsPlainPortChosen) = (0, options.IsPlainPortChosen));
+        using IHost host = _builder.Build();
+
+        ServerHost server = await StartAsync(host);
+
+        Assert.Equal(isConfined, IPAddress.IsLoopback(server.Endpoint.Address));
+        Assert.NotEqual(IPAddress.Loopback, server.SecureEndpoint?.Address);
+        Assert.Equal(isConfined, HasWarning("options.PlainPort = false"));
+    }
+
+    [Fact]
+    public async Task The_call_that_the_warning_names_closes_the_plain_port()
+    {
+        _builder.Services.AddCoordinationServer(Section("secureClientPort=0")).AddCoordinationServer(static options => options.PlainPort = false);
+        using IHost host = _builder.Build();
+
+        ServerHost server = await StartAsync(host);
+
+        Assert.Equal(server.SecureEndpoint, server.Endpoint);
+        Assert.False(HasWarning("PlainPort"));
+    }
+
+    [Theory]
+    [InlineData("zoo.cfg")]
+    [InlineData("")]
+    public async Task File_gives_the_settings_and_warnings_of_the_server_program(string name)
+    {
+        string file = WriteFile("secureClientPort=0", "secureClientPortAddress=127.0.0.1", "ticktime=5");
+        CoordinationServerOptions served = ServerConfiguration.Read(file, [], Environment.GetEnvironmentVariables()).Options;
+        _builder.Services.AddCoordinationServerFromFile(PathOf(name));
+        using IHost host = _builder.Build();
+
+        ServerHost server = await StartAsync(host);
+
+        Assert.Equal(server.SecureEndpoint, server.Endpoint);
+        Assert.All(ServerSettings.Supported, setting => Assert.Equal(setting.Show(served), setting.Show(OptionsOf(host))));
+        Assert.True(HasWarning("Did you mean 'tickTime'?"));
+    }
+
+    [Fact]
+    public void Member_reads_its_id_from_the_data_directory_that_code_sets()
+    {
+        string file = WriteFile("initLimit=5", "syncLimit=5", "server.1=127.0.0.1:1:2", "server.2=127.0.0.1:3:4");
+        File.WriteAllText(PathOf("myid"), "2");
+        _builder.Services.AddCoordinationServerFromFile(file, options => options.DataDirectory = _directory.Path);
+        using IHost host = _builder.Build();
+
+        Assert.Equal(2, OptionsOf(host).Ensemble.Own!.Id);
+    }
+
+    [Theory]
+    [InlineData("myid=1")]
+    [InlineData("server:1=127.0.0.1:1:2")]
+    public async Task Members_beside_a_file_are_refused(string key)
+    {
+        _builder.Services.AddCoordinationServer(Section(key)).AddCoordinationServerFromFile(WriteFile("clientPort=0", "clientPortAddress=127.0.0.1"));
+        using IHost host = _builder.Build();
+
+        var error = await Assert.ThrowsAsync<ServerConfigurationException>(() => StartAsync(host));
+
+        Assert.Contains("also sets members or myid", error.Message, StringComparison.Ordinal);
+    }
+
+    private static CoordinationServerOptions OptionsOf(IHost host) => host.Services.GetRequiredService<IOptions<CoordinationServerOptions>>().Value;
+
+    private static async Task<ServerHost> StartAsync(IHost host)
+    {
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        return host.Services.GetRequiredService<HostedCoordinationServer>().Server!;
+    }
+
+    private bool HasWarning(string text) =>
+        _log.Collector.GetSnapshot().Any(record => record.Level == LogLevel.Warning && record.Message.Contains(text, StringComparison.Ordinal));
+
+    private string PathOf(string name) => _directory.Combine(name).Replace('\\', '/');
+
+    private IConfigurationRoot Section(params string[] keys) => new ConfigurationBuilder().AddCommandLine([.. _common, .. keys]).Build();
+
+    private string WriteFile(params string[] lines)
+    {
+        File.WriteAllLines(PathOf("zoo.cfg"), [.. _common, .. lines]);
+        return PathOf("zoo.cfg");
+    }
+}
