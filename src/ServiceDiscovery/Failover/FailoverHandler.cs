@@ -53,6 +53,9 @@ internal sealed class FailoverHandler(InstanceTable table) : DelegatingHandler
                     throw;
 
                 instance.ReportFailure(e);
+                if (guard.MayHaveArrived)
+                    throw;
+
                 if (isLimited && e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
                     abandoned.Enqueue(instance);
 

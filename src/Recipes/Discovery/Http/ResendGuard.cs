@@ -1,19 +1,23 @@
+using System.Net.Http.Headers;
+
 namespace Coordination.Recipes;
 
-/// <summary>
-/// Keeps .NET from resending a request until the guard is disposed. It gives a POST or PATCH request without content an empty body, and
-/// removes <c>Expect: 100-continue</c>.
-/// </summary>
+/// <summary>Keeps .NET's own resend of a request from hiding that an instance has received it.</summary>
 /// <remarks>
-/// If a connection closes before the response, .NET resends a request that has no content or has that header, even after it has sent the
-/// body. After a crash that second attempt is refused, so a request that the instance has processed would look unsent. The headers are the
-/// same with an empty body.
+/// If a connection closes before the response, .NET resends a request that has no content or is waiting for <c>100 Continue</c>. After a
+/// crash that second attempt is refused, so the request would look unsent, although an endpoint can do its work without reading a body.
+/// The guard therefore gives a POST or PATCH without content an empty body, which has the same headers. It removes
+/// <c>Expect: 100-continue</c> if the body is small, and otherwise records whether the header was written.
 /// </remarks>
 internal readonly struct ResendGuard : IDisposable
 {
+    /// <summary>Over HTTP/1.1, .NET sends a body of up to this length even if the server has refused it, so the header saves nothing.</summary>
+    private const int SmallBodyLength = 1024;
+
     private readonly HttpRequestMessage _request;
     private readonly bool _addsContent;
-    private readonly bool _removesExpectation;
+    private readonly bool _expectsContinue;
+    private readonly ObservedExpectation? _expectation;
 
     public ResendGuard(HttpRequestMessage request)
     {
@@ -21,16 +25,39 @@ internal readonly struct ResendGuard : IDisposable
         _addsContent = request.Content is null && (request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch);
         if (_addsContent)
             request.Content = new ByteArrayContent([]);
-        _removesExpectation = request.Headers.ExpectContinue == true;
-        if (_removesExpectation)
-            request.Headers.ExpectContinue = false;
+
+        _expectsContinue = request.Headers.ExpectContinue == true;
+        if (!_expectsContinue)
+            return;
+
+        request.Headers.ExpectContinue = false;
+        if (request.Content is { Headers.ContentLength: null or > SmallBodyLength })
+        {
+            _expectation = new();
+            request.Headers.Expect.Add(_expectation);
+        }
     }
+
+    /// <summary>Whether an instance may have received the request, even if it ended with a failure to connect.</summary>
+    public bool MayHaveArrived => _expectation is { WasWritten: true };
 
     public void Dispose()
     {
         if (_addsContent)
             _request.Content = null;
-        if (_removesExpectation)
+        if (_expectsContinue)
             _request.Headers.ExpectContinue = true;
+    }
+
+    /// <summary>.NET reports no event for one request's headers, but it formats their values only when it has a connection.</summary>
+    private sealed class ObservedExpectation() : NameValueWithParametersHeaderValue("100-continue")
+    {
+        public bool WasWritten { get; private set; }
+
+        public override string ToString()
+        {
+            WasWritten = true;
+            return base.ToString();
+        }
     }
 }

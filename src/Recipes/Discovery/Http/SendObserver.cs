@@ -70,7 +70,7 @@ internal sealed class SendObserver(HttpMessageHandler primary) : DelegatingHandl
         {
             return await base.SendAsync(request, cancellationToken);
         }
-        catch (Exception e) when (!WasRedirected() && ConnectFailure.Is(e, InnerHandler))
+        catch (Exception e) when (!WasRedirected() && !guard.MayHaveArrived && ConnectFailure.Is(e, InnerHandler))
         {
             record.ReportConnectFailure(e);
             throw;
