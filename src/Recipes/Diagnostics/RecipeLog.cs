@@ -119,6 +119,11 @@ internal static partial class RecipeLog
         + "or set AllowMixedSchemes to false.")]
     public static partial void SchemesMixed(this ILogger logger, string service, string instance);
 
+    [LoggerMessage(3312, LogLevel.Warning,
+        "An HTTP handler retried an unreachable instance of {Service}, which delays or prevents failover. Call AddStandardResilienceHandler(), "
+        + "or add your other retry handler, before AddCoordinationServiceDiscovery().")]
+    public static partial void FailoverHeldUp(this ILogger logger, string service);
+
     [LoggerMessage(3305, LogLevel.Error,
         "Cannot register service {Service}. The application keeps running, but callers cannot discover it.")]
     public static partial void RegistrationImpossible(this ILogger logger, string service, Exception exception);

@@ -9,6 +9,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ServiceDiscovery.Http;
+using Polly;
+using Polly.CircuitBreaker;
 using Yarp.ReverseProxy.Configuration;
 using static Coordination.ServiceDiscovery.Tests.Fixture;
 
@@ -322,6 +324,42 @@ public sealed class FailoverTests : IAsyncLifetime
         });
 
         await PostManyAsync(caller, handler == "rewriting" ? "http://stock/old" : "http://stock");
+    }
+
+    [Theory]
+    [InlineData("discovery resilience", 1)]
+    [InlineData("discovery hedging", 1)]
+    [InlineData("discovery rejection", 1)]
+    [InlineData("resilience discovery", 0)]
+    [InlineData("defaults discovery", 0)]
+    [InlineData("discovery timeout", 0)]
+    public async Task Only_a_handler_that_holds_up_failover_causes_a_warning(string handlers, int warnings)
+    {
+        await RegisterAsync([await StartEchoAsync(), .. LoopbackPort.Free(2)]);
+        WebApplication caller = await StartCallerAsync(services =>
+        {
+            IHttpClientBuilder http = services.AddHttpClient("");
+            Dictionary<string, Action> add = new()
+            {
+                ["discovery"] = () => http.AddCoordinationServiceDiscovery(),
+                ["defaults"] = () => AddServiceDefaults(services),
+                ["resilience"] = () => http.AddStandardResilienceHandler(static options => options.Retry.Delay = TimeSpan.Zero),
+                ["hedging"] = () => http.AddStandardHedgingHandler(),
+                ["timeout"] = () => http.AddResilienceHandler("timeout", static pipeline => pipeline.AddTimeout(Hang.Limit)),
+                ["rejection"] = () => http.AddResilienceHandler("open", static pipeline => pipeline.AddFallback(new()
+                {
+                    FallbackAction = static _ => Outcome.FromExceptionAsValueTask<HttpResponseMessage>(new BrokenCircuitException()),
+                })),
+            };
+            foreach (string handler in handlers.Split(' '))
+                add[handler]();
+        });
+
+        for (int i = 0; i < 3; i++)
+            await Record.ExceptionAsync(() => GetAsync(caller, "http://stock/"));
+
+        Assert.Equal(3, _connects.Distinct().Count());
+        Assert.Equal(warnings, caller.Services.GetFakeLogCollector().GetSnapshot().Count(static record => record.Id.Name == "FailoverHeldUp"));
     }
 
     private static void AddGrpcClient(IServiceCollection services) =>

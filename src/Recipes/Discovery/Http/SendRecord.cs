@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Polly.CircuitBreaker;
 
 namespace Coordination.Recipes;
 
@@ -43,6 +44,14 @@ internal sealed class SendRecord(Uri instance)
         Exception? wrapped = error is HttpRequestException ? error.InnerException : null;
         return failures.Length == Volatile.Read(ref _started) && failures.Any(failure => failure == error || failure == wrapped);
     }
+
+    /// <summary>Returns whether an inner handler retried a failed connection, or its circuit breaker rejected that retry.</summary>
+    public bool ProvesInnerRetry(Exception error) => _connectFailures.Length switch
+    {
+        0 => false,
+        1 => error is BrokenCircuitException,
+        _ => true,
+    };
 
     private bool IsFor(Uri? target) => target is { IsAbsoluteUri: true } && target.Authority == instance.Authority;
 }

@@ -49,8 +49,13 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
                 if (await router.BreakerOf(call).TrySendAsync(() => base.SendAsync(request, cancellationToken), cancellationToken) is { } response)
                     return SendObserver.KeepTarget(response);
             }
-            catch (Exception e) when (record.ProvesUnsent(e) && !cancellationToken.IsCancellationRequested)
+            catch (Exception e)
             {
+                if (record.ProvesInnerRetry(e))
+                    router.ReportInnerRetry(address);
+                if (!record.ProvesUnsent(e) || cancellationToken.IsCancellationRequested)
+                    throw;
+
                 call.ReportFailure();
                 if (attempt == MaxAttempts)
                     throw;

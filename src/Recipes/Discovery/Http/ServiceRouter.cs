@@ -22,6 +22,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     private readonly ConcurrentDictionary<(string Host, string Schemes), bool> _awaited = new();
     private readonly ConditionalWeakTable<CandidateLoad, InstanceBreaker> _breakers = [];
     private readonly ConcurrentDictionary<(string Service, string Host, string Schemes), Lazy<ServicePicker>> _pickers = new();
+    private bool _hasReportedInnerRetry;
 
     public bool UsesServiceNameAsHost => options.UseServiceNameAsHost;
 
@@ -114,6 +115,13 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     /// <summary>Returns the circuit breaker of a call's instance. The breaker lives as long as the instance is registered.</summary>
     public InstanceBreaker BreakerOf(ServicePicker.Call call) =>
         _breakers.GetValue(call.Load, load => new(load, options.ConfigureCircuitBreaker, time));
+
+    /// <summary>Warns once that the client's retry handler runs after an instance has been picked.</summary>
+    public void ReportInnerRetry(LogicalAddress address)
+    {
+        if (!Interlocked.Exchange(ref _hasReportedInnerRetry, true))
+            context?.Logger.FailoverHeldUp(address.Service);
+    }
 
     public void Dispose()
     {
