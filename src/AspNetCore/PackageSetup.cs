@@ -24,6 +24,7 @@ internal sealed class PackageSetup : IStartupFilter
         services.TryAddScoped<IDistributedLockHandle, InjectedHandle>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PackageSetup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockResponses>());
+        ProblemJson.Register(services);
     }
 
     public static InvalidOperationException NotRegistered() =>
