@@ -1,0 +1,143 @@
+using System.Net;
+using System.Reactive.Linq;
+using Coordination.Client;
+using Coordination.Recipes;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Production;
+
+/// <summary>Runs the README's examples, unchanged, as the application <c>orders</c> of the production guide.</summary>
+[Collection(nameof(Exclusive))]
+public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<ReadmePrograms>, IAsyncLifetime
+{
+    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
+    private readonly List<RunningProcess> _instances = [];
+
+    public async ValueTask InitializeAsync()
+    {
+        await _production.FollowAsync("Start the ensemble");
+        await _production.SucceedAsync("app", "add", "orders");
+        await _production.PublishAsync("orders");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (RunningProcess instance in _instances)
+            await instance.DisposeAsync();
+        _http.Dispose();
+        await _production.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("Lock")]
+    [InlineData("Endpoint")]
+    public async Task An_order_is_paid_only_while_its_lock_is_free(string example) => await AssertLocksAsync(await StartAsync(programs.PathOf(example)));
+
+    [Fact]
+    public async Task A_native_endpoint_reports_a_busy_lock_and_an_outage()
+    {
+        Uri address = await StartAsync(await programs.PublishNativeAsync("Endpoint"));
+        await AssertLocksAsync(address);
+
+        foreach (RunningProcess member in _production.Members.Values)
+        {
+            member.Kill();
+            await member.WaitForExitAsync(Cancellation);
+        }
+
+        Assert.Contains("Locks are unavailable.", await PayAsync(address, 9, HttpStatusCode.ServiceUnavailable), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_subscriber_receives_a_changed_value()
+    {
+        await StartAsync(programs.PathOf("Configuration"));
+        await _instances[0].WaitForTextAsync("VAT is 19%.", Hang.Limit, Cancellation);
+
+        await _production.SucceedAsync("config", "set", "Prices:Vat", "21", "--app", "orders");
+
+        await _instances[0].WaitForTextAsync("VAT is 21%.", Hang.Limit, Cancellation);
+    }
+
+    [Fact]
+    public async Task The_second_instance_leads_after_the_first_stops()
+    {
+        const string Elected = "Became the leader";
+        await StartAsync(programs.PathOf("Election"));
+        await _instances[0].WaitForTextAsync(Elected, Hang.Limit, Cancellation);
+        await StartAsync(programs.PathOf("Election"));
+        await using CoordinationClient client = _production.Connect();
+        await client.ObserveChildren("/apps/orders/leaders/scheduler").FirstAsync(static view => view.Current?.Names.Count == 2).Timeout(Hang.Limit);
+        Assert.DoesNotContain(Elected, _instances[1].Output, StringComparison.Ordinal);
+
+        Assert.True(await _instances[0].StopAsync(Hang.Limit));
+
+        await _instances[1].WaitForTextAsync(Elected, Hang.Limit, Cancellation);
+    }
+
+    [Fact]
+    public async Task Calls_reach_both_instances_and_skip_a_crashed_one()
+    {
+        Uri first = await StartAsync(programs.PathOf("Discovery"));
+        Uri second = await StartAsync(programs.PathOf("Discovery"));
+        await using CoordinationClient client = _production.Connect();
+        await client.ObserveChildren("/apps/orders/services/stock").FirstAsync(static view => view.Current?.Names.Count == 2).Timeout(Hang.Limit);
+        foreach (Uri instance in (Uri[])[first, second])
+            await Eventually.HoldsAsync(async () => await CallAsync() == $"{instance.Port}", () => _instances[0].Output);
+
+        _instances[1].Kill();
+        await _instances[1].WaitForExitAsync(Cancellation);
+
+        for (int i = 0; i < 4; i++)
+            Assert.Equal($"{first.Port}", await CallAsync());
+
+        Task<string> CallAsync() => _http.GetStringAsync(new Uri(first, "/call"), Cancellation);
+    }
+
+    [Fact]
+    public async Task The_triggered_job_writes_its_report()
+    {
+        await StartAsync(programs.PathOf("Job"));
+
+        await Eventually.HoldsAsync(
+            async () => (await _production.RunAsync("jobs", "trigger", "report", "--app", "orders")).ExitCode == 0, () => _instances[0].Output);
+
+        await Eventually.HoldsAsync(
+            () => Directory.GetFiles(_production.Directory.Combine("orders"), "report-*.txt").Any(static file => new FileInfo(file).Length > 0),
+            () => _instances[0].Output);
+    }
+
+    private async Task AssertLocksAsync(Uri address)
+    {
+        await using CoordinationClient client = _production.Connect("ensemble/apps/orders/orders.pem");
+        Assert.Contains("Paid with fencing token", await PayAsync(address, 7, HttpStatusCode.OK), StringComparison.Ordinal);
+        await using (await client.CreateLock("/apps/orders/locks/orders/7").AcquireAsync(Cancellation))
+        {
+            await PayAsync(address, 7, HttpStatusCode.Conflict);
+            await PayAsync(address, 8, HttpStatusCode.OK);
+        }
+
+        await PayAsync(address, 7, HttpStatusCode.OK);
+    }
+
+    private async Task<string> PayAsync(Uri address, int order, HttpStatusCode expected)
+    {
+        using HttpResponseMessage response = await _http.PostAsync(new Uri(address, $"/orders/{order}/pay"), content: null, Cancellation);
+        Assert.True(response.StatusCode == expected, $"Expected {expected}, but got {response.StatusCode}.\n{_instances[0].Output}");
+        return await response.Content.ReadAsStringAsync(Cancellation);
+    }
+
+    private async Task<Uri> StartAsync(string program)
+    {
+        const string Listening = "Now listening on: ";
+        ProcessOptions options = new()
+        {
+            WorkingDirectory = _production.Directory.Combine("orders"),
+            Environment = new Dictionary<string, string?> { ["Coordination__SettingsDirectory"] = _production.Directory.Combine("ensemble/apps/orders") },
+        };
+        _instances.Add(RunningProcess.Start(program, ["--environment", "Production", "--urls", "http://127.0.0.1:0"], options));
+        string line = await _instances[^1].WaitForLineAsync(static text => text.Contains(Listening, StringComparison.Ordinal), Hang.Limit, Cancellation);
+        return new(line.Split(Listening)[1]);
+    }
+}
