@@ -67,8 +67,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
         await StartAsync(programs.PathOf("Election"));
         await _instances[0].WaitForTextAsync(Elected, Hang.Limit, Cancellation);
         await StartAsync(programs.PathOf("Election"));
-        await using CoordinationClient client = _production.Connect();
-        await client.ObserveChildren("/apps/orders/leaders/scheduler").FirstAsync(static view => view.Current?.Names.Count == 2).Timeout(Hang.Limit);
+        await WaitForChildrenAsync("leaders/scheduler", 2);
         Assert.DoesNotContain(Elected, _instances[1].Output, StringComparison.Ordinal);
 
         Assert.True(await _instances[0].StopAsync(Hang.Limit));
@@ -79,10 +78,11 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     [Fact]
     public async Task Calls_reach_both_instances_and_skip_a_crashed_one()
     {
-        Uri first = await StartAsync(programs.PathOf("Discovery"));
-        Uri second = await StartAsync(programs.PathOf("Discovery"));
-        await using CoordinationClient client = _production.Connect();
-        await client.ObserveChildren("/apps/orders/services/stock").FirstAsync(static view => view.Current?.Names.Count == 2).Timeout(Hang.Limit);
+        // In other environments, an instance does not register a loopback address.
+        Uri first = await StartAsync(programs.PathOf("Discovery"), "Development");
+        await WaitForChildrenAsync("services/stock", 1);
+        Uri second = await StartAsync(programs.PathOf("Discovery"), "Development");
+        await WaitForChildrenAsync("services/stock", 2);
         foreach (Uri instance in (Uri[])[first, second])
             await Eventually.HoldsAsync(async () => await CallAsync() == $"{instance.Port}", () => _instances[0].Output);
 
@@ -108,6 +108,12 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
             () => _instances[0].Output);
     }
 
+    private async Task WaitForChildrenAsync(string path, int count)
+    {
+        await using CoordinationClient client = _production.Connect();
+        await client.ObserveChildren($"/apps/orders/{path}").FirstAsync(view => view.Current?.Names.Count == count).Timeout(Hang.Limit);
+    }
+
     private async Task AssertLocksAsync(Uri address)
     {
         await using CoordinationClient client = _production.Connect("ensemble/apps/orders/orders.pem");
@@ -128,7 +134,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
         return await response.Content.ReadAsStringAsync(Cancellation);
     }
 
-    private async Task<Uri> StartAsync(string program)
+    private async Task<Uri> StartAsync(string program, string environment = "Production")
     {
         const string Listening = "Now listening on: ";
         ProcessOptions options = new()
@@ -136,7 +142,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
             WorkingDirectory = _production.Directory.Combine("orders"),
             Environment = new Dictionary<string, string?> { ["Coordination__SettingsDirectory"] = _production.Directory.Combine("ensemble/apps/orders") },
         };
-        _instances.Add(RunningProcess.Start(program, ["--environment", "Production", "--urls", "http://127.0.0.1:0"], options));
+        _instances.Add(RunningProcess.Start(program, ["--environment", environment, "--urls", "http://127.0.0.1:0"], options));
         string line = await _instances[^1].WaitForLineAsync(static text => text.Contains(Listening, StringComparison.Ordinal), Hang.Limit, Cancellation);
         return new(line.Split(Listening)[1]);
     }
