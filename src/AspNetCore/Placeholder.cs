@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Http.Metadata;
 
@@ -32,7 +33,7 @@ internal sealed class Placeholder(int position, IReadOnlyList<PropertyInfo> prop
         foreach (string step in path.Skip(1))
         {
             PropertyInfo property = Array.Find(type.GetProperties(), candidate => candidate.CanRead && Matches(candidate.Name, step))
-                ?? throw new InvalidOperationException($"{subject} uses {{{name}}}, but {type.Name} has no public property '{step}'.");
+                ?? throw new InvalidOperationException($"{subject} uses {{{name}}}, but {type.Name} has no public property '{step}'.{TrimmingAdvice(type)}");
             properties.Add(property);
             type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
         }
@@ -60,6 +61,11 @@ internal sealed class Placeholder(int position, IReadOnlyList<PropertyInfo> prop
         // An unescaped slash would let a request create znodes inside another lock.
         return text is { Length: > 0 and <= MaxLength } ? DistributedLockName.Escape(text) : null;
     }
+
+    private static string TrimmingAdvice(Type type) => RuntimeFeature.IsDynamicCodeSupported
+        ? ""
+        : $" If Native AOT removed it, put [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof({type.Name}))] "
+            + "on the type's TryParse or BindAsync method.";
 
     private static bool HasOneSpelling(Type type) =>
         type == typeof(Guid) || type == typeof(DateOnly)
