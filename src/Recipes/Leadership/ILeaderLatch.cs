@@ -7,7 +7,8 @@ namespace Coordination.Recipes;
 /// <remarks>
 /// The latch joins the election when you wait for leadership, and can lead for any number of consecutive terms. If several callers wait on
 /// the same latch, only one leads at a time. The znode layout is compatible with Curator's <c>LeaderLatch</c> or, optionally, its
-/// <c>LeaderSelector</c>.
+/// <c>LeaderSelector</c>. Disposing the latch cancels the <see cref="LeaderTerm.HandleLostToken"/> of a term that you have not disposed, and
+/// then resigns without waiting for that term's work.
 /// </remarks>
 public interface ILeaderLatch : IAsyncDisposable
 {
@@ -43,6 +44,19 @@ public interface ILeaderLatch : IAsyncDisposable
     /// <param name="cancellationToken">A token to cancel the operation.</param>
     /// <returns>The participants, starting with the leader.</returns>
     ValueTask<IReadOnlyList<Participant>> GetParticipantsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Watches the election's leader without joining the election. The sequence emits the current leader, or none, and then the changes.
+    /// </summary>
+    /// <remarks>
+    /// The result is only a hint, because the leader can change at any time. Only a <see cref="LeaderTerm"/> entitles you to lead. Each
+    /// subscriber is called on the thread pool, and a slow one receives only the latest view. The sequence continues across outages and
+    /// sessions, fails if read permission is denied, and completes when the latch or the client is disposed.
+    /// </remarks>
+    /// <returns>The sequence of views.</returns>
+    /// <exception cref="NotSupportedException">A custom latch does not implement this method.</exception>
+    IObservable<LeaderView> ObserveLeader() =>
+        throw new NotSupportedException($"{GetType().Name} cannot watch the leader. Implement {nameof(ObserveLeader)} in it.");
 
     /// <summary>
     /// Asks the current leader to resign by canceling its <see cref="LeaderTerm.EndRequestedToken"/>. Curator leaders ignore the request.
@@ -125,4 +139,13 @@ public sealed record LeadershipChange(LeadershipState State, LeaderTerm? Term = 
 /// <param name="IsLeader">Whether the participant is first in the election and therefore the leader.</param>
 /// <param name="Path">The path of the participant's znode.</param>
 /// <param name="Since">The time when the participant joined, according to the server's clock.</param>
-public sealed record Participant(string Id, bool IsLeader, ZnodePath Path, DateTimeOffset Since);
+public sealed record Participant(string Id, bool IsLeader, ZnodePath Path, DateTimeOffset Since)
+{
+    internal static Participant Of(ZnodePath path, string data, in ZnodeStat stat, bool isLeader) =>
+        new(ReleaseRequest.WithoutSignal(data), isLeader, path, DateTimeOffset.FromUnixTimeMilliseconds(stat.Ctime));
+}
+
+/// <summary>Describes the leader of an election at a point in time.</summary>
+/// <param name="Leader">The leader, or <see langword="null"/> if the election has no participant.</param>
+/// <param name="Freshness">Whether the view is up to date with the server.</param>
+public sealed record LeaderView(Participant? Leader, Freshness Freshness);

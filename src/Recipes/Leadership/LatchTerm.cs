@@ -63,9 +63,24 @@ internal sealed class LatchTerm : LeaderTerm
 
     public override void RequestEnd() => _ = _endRequested.CancelAsync();
 
-    public override async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
         Volatile.Write(ref _resigned, 1);
+        return ResignAsync();
+    }
+
+    /// <summary>
+    /// Resigns on behalf of a holder that may still be working. To the holder, the term looks lost, but no loss is logged or counted.
+    /// </summary>
+    public ValueTask RevokeAsync()
+    {
+        if (Volatile.Read(ref _resigned) == 0)
+            _hold.Loss.Cancel();
+        return ResignAsync();
+    }
+
+    private async ValueTask ResignAsync()
+    {
         await LeaveContext.Now();
         _longest?.Dispose();
         _onReleaseRequested.Unregister();

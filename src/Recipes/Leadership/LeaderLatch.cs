@@ -1,3 +1,4 @@
+using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -11,6 +12,7 @@ namespace Coordination.Recipes;
 internal sealed class LeaderLatch : ILeaderLatch
 {
     private readonly RecipeContext _context;
+    private readonly QueueRules _rules;
     private readonly ContenderQueue _queue;
     private readonly HoldRequest _request;
     private readonly BackgroundLoop _joining;
@@ -31,8 +33,8 @@ internal sealed class LeaderLatch : ILeaderLatch
         _context = context;
         _maximumTerm = options.MaximumTerm ?? Timeout.InfiniteTimeSpan;
         ParticipantId = options.ParticipantId ?? RecipeContext.DefaultIdentity;
-        QueueRules rules = options.Layout == ElectionLayout.Selector ? QueueRules.Selector : QueueRules.Latch;
-        _queue = new(context, path, rules) { RejectsIncompatible = options.RejectIncompatibleContenders };
+        _rules = options.Layout == ElectionLayout.Selector ? QueueRules.Selector : QueueRules.Latch;
+        _queue = new(context, path, _rules) { RejectsIncompatible = options.RejectIncompatibleContenders };
         _joining = new(
             context.Client, context.Time, $"The election at {path}", error => context.Logger.ElectionFailed(path, BackgroundLoop.RetryDelay, error));
         _request = new(context, _queue, RecipeNames.Latch, new(ParticipantId, traced: false), options.Policy) { Entered = _joining.Succeeded };
@@ -97,14 +99,21 @@ internal sealed class LeaderLatch : ILeaderLatch
     {
         await LeaveContext.Now();
         IReadOnlyList<ContenderView> views = await _queue.Inspector.InspectAsync(cancellationToken);
-        return [.. views.Select(static (v, i) => new Participant(
-            v.Text, i == 0, v.Path, DateTimeOffset.FromUnixTimeMilliseconds(v.Stat.Ctime)))];
+        return [.. views.Select(static (v, i) => Participant.Of(v.Path, v.Text, v.Stat, isLeader: i == 0))];
     }
+
+    public IObservable<LeaderView> ObserveLeader() => new PooledStream<LeaderView>(
+        Observable.Defer(() => new LeaderWatch(_context.Client, _queue.Path, _rules).Observe()).TakeUntil(_changes.LastOrDefaultAsync()),
+        LeaderWatch.Merge,
+        _context.Logger);
 
     public async ValueTask<bool> RequestHandoverAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        return await _queue.Inspector.RequestReleaseAsync(cancellationToken);
+
+        // Keep the leader's ID, because observers need it and a leader that ignores the request never writes it back.
+        QueueSnapshot queue = await new ContenderReader(_context.Client, _queue.Path, _rules).ListAsync(cancellationToken);
+        return queue.First is { } leader && await ReleaseRequest.SendAsync(_context.Client, _queue.Path / leader, keepsData: true, cancellationToken);
     }
 
     public ValueTask DisposeAsync()
@@ -117,9 +126,12 @@ internal sealed class LeaderLatch : ILeaderLatch
     {
         await LeaveContext.Now();
         _joining.Dispose();
-        await _disposed.CancelAsync();
+
+        // The token is canceled at once, so the canceled work cannot rejoin. Its callbacks need the thread pool, so await them last.
+        Task canceling = _disposed.CancelAsync();
         if (Volatile.Read(ref _term) is { } term)
-            await term.DisposeAsync();
+            await term.RevokeAsync();
+        await canceling;
 
         // Another caller may be joining the election or just becoming the leader, so wait until it has left. The semaphore is not released
         // again, so the disposed latch can never rejoin.
@@ -152,12 +164,15 @@ internal sealed class LeaderLatch : ILeaderLatch
 
         _context.Logger.TermBegan(_queue.Path, ParticipantId, term.FencingToken);
         _changes.Publish(new(LeadershipState.Leading, term));
+
+        // Full fence: either the disposal sees this term, or this method sees the disposal.
+        Interlocked.Exchange(ref _term, term);
         _ = FollowAsync(term, hold);
-        Volatile.Write(ref _term, term);
         if (!_disposedToken.IsCancellationRequested)
             return term;
 
-        await term.DisposeAsync();
+        // A subscriber of Changes may already work under this term.
+        await term.RevokeAsync();
         throw new OperationCanceledException(_disposedToken);
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -10,7 +11,9 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class ReleaseRequest(RecipeContext context, Contender contender) : IDisposable
 {
-    private static readonly ReadOnlyMemory<byte> Signal = "__REVOKE__"u8.ToArray();
+    private const string SignalText = "__REVOKE__";
+
+    private static readonly ReadOnlyMemory<byte> Signal = Encoding.UTF8.GetBytes(SignalText);
 
     private readonly CancellationTokenSource _asked = new();
     private readonly Lock _gate = new();
@@ -56,6 +59,10 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
             return false;
         }
     }
+
+    /// <summary>Returns a holder's own data, which is empty if a request has replaced it.</summary>
+    public static string WithoutSignal(string data) =>
+        data.StartsWith(SignalText, StringComparison.Ordinal) ? data[Math.Min(data.Length, SignalText.Length + 1)..] : data;
 
     /// <summary>Stops the watch without canceling the token.</summary>
     public void Dispose()

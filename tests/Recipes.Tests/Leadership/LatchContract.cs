@@ -124,8 +124,24 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
         await Assert.ThrowsAsync<ObjectDisposedException>(() => second);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await latch.WaitForLeadershipAsync());
         Assert.Equal([LeadershipState.Idle, LeadershipState.Waiting, LeadershipState.Leading, LeadershipState.Resigned], seen);
-        Assert.False(term.HandleLostToken.IsCancellationRequested);
+        Assert.True(term.HandleLostToken.IsCancellationRequested);
         await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
+    }
+
+    [Fact]
+    public async Task Disposing_the_latch_cancels_the_work_of_a_TermsAsync_loop_and_ends_the_loop()
+    {
+        ILeaderLatch ada = _one.CreateLeaderLatch(Path);
+        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path);
+        await using IAsyncEnumerator<LeaderTerm> terms = ada.TermsAsync().GetAsyncEnumerator();
+        Assert.True(await terms.MoveNextAsync());
+        using CancellationTokenSource work = terms.Current.CreateLinkedTokenSource();
+
+        await ada.DisposeAsync();
+
+        await using LeaderTerm successor = await bob.WaitForLeadershipAsync();
+        Assert.True(work.IsCancellationRequested);
+        Assert.False(await terms.MoveNextAsync());
     }
 
     [Fact]
@@ -159,7 +175,9 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
 
         await RecipeFixture.UntilCancelledAsync(asked);
         Assert.False(second.HandleLostToken.IsCancellationRequested);
-        await RecipeFixture.UntilAsync(async () => (await ada.GetParticipantsAsync()).Single().Id == "bob", "the leader shows its id again");
+        await RecipeFixture.UntilAsync(
+            async () => (await _one.TryGetAsync(second.HolderPath!.Value))!.ReadText() == "bob", "the leader shows its id again");
+        Assert.Equal("bob", Assert.Single(await ada.GetParticipantsAsync()).Id);
     }
 
     private sealed class Recorder(List<LeadershipState> seen, TaskCompletionSource completed) : IObserver<LeadershipChange>

@@ -31,6 +31,7 @@ public sealed class LatchDisposeTests : IAsyncDisposable
             try
             {
                 LeaderTerm term = await waiting.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
+                Assert.True(term.HandleLostToken.IsCancellationRequested);
                 Assert.False(await term.ConfirmAsync(TestContext.Current.CancellationToken));
             }
             catch (ObjectDisposedException)

@@ -57,3 +57,10 @@ public sealed class WaiterOnApacheTests(ApacheFixture apache) : WaiterContract
 {
     protected override Task<string> StartServerAsync() => Task.FromResult(apache.ConnectionString);
 }
+
+public sealed class ObservedLeaderOnApacheTests(ApacheFixture apache) : ObservedLeaderContract
+{
+    protected override TimeProvider Clock => TimeProvider.System;
+
+    protected override Task<string> StartServerAsync() => Task.FromResult(apache.ConnectionString);
+}
