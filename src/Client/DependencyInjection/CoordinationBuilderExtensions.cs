@@ -31,7 +31,8 @@ public static class CoordinationBuilderExtensions
     /// <remarks>
     /// The client decides which calls are safe to retry: those that got no connection within
     /// <see cref="CoordinationOptions.OperationTimeout"/>, and those that the server throttled. Recipes, guaranteed deletes and creates
-    /// with <see cref="CreateOptions.SurviveLostReply"/> have their own retries.
+    /// with <see cref="CreateOptions.SurviveLostReply"/> have their own retries. The pipeline does not retry a lock that finds no server,
+    /// and a timeout strategy does not interrupt an attempt.
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="configure">

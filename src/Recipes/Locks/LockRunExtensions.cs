@@ -9,6 +9,10 @@ namespace Coordination.Recipes;
 public static class LockRunExtensions
 {
     /// <summary>Acquires a lock, runs the work and releases the lock. It waits for the lock indefinitely.</summary>
+    /// <remarks>
+    /// The work's exceptions reach the caller, so an exception's type does not show whether the work ran. To retry safely, set a flag when
+    /// the work begins, and retry only while it is unset.
+    /// </remarks>
     /// <param name="locks">The provider.</param>
     /// <param name="name">The name of the lock. See <see cref="IDistributedLockProvider.CreateLock"/>.</param>
     /// <param name="work">
@@ -18,7 +22,7 @@ public static class LockRunExtensions
     /// <param name="cancellationToken">A token to cancel the wait and the work.</param>
     /// <returns>A task that completes when the work has ended and the lock is released.</returns>
     /// <exception cref="LockLostException">The lock was lost or its maximum hold time elapsed, even if the work completed.</exception>
-    /// <exception cref="ConnectionUnavailableException">No server responded in time. The work did not run.</exception>
+    /// <exception cref="ConnectionUnavailableException">No server responded in time, or the work threw this exception.</exception>
     public static Task RunAsync(
         this IDistributedLockProvider locks, string name, Func<CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
         locks.RunAsync(name, timeout: null, work, cancellationToken);
@@ -31,6 +35,10 @@ public static class LockRunExtensions
         locks.RunAsync(name, timeout: null, work, cancellationToken);
 
     /// <summary>Acquires a lock within a timeout, runs the work and releases the lock.</summary>
+    /// <remarks>
+    /// The work's exceptions reach the caller, so an exception's type does not show whether the work ran. To retry safely, set a flag when
+    /// the work begins, and retry only while it is unset.
+    /// </remarks>
     /// <param name="locks">The provider.</param>
     /// <param name="name">The name of the lock. See <see cref="IDistributedLockProvider.CreateLock"/>.</param>
     /// <param name="timeout">The maximum time to wait for the lock, or <see langword="null"/> for no limit. It does not limit the work.</param>
@@ -41,8 +49,8 @@ public static class LockRunExtensions
     /// <param name="cancellationToken">A token to cancel the wait and the work.</param>
     /// <returns>A task that completes when the work has ended and the lock is released.</returns>
     /// <exception cref="LockLostException">The lock was lost or its maximum hold time elapsed, even if the work completed.</exception>
-    /// <exception cref="LockTimeoutException">Another caller still held the lock after the timeout. The work did not run.</exception>
-    /// <exception cref="ConnectionUnavailableException">No server responded in time. The work did not run.</exception>
+    /// <exception cref="LockTimeoutException">Another caller still held the lock after the timeout, or the work threw this exception.</exception>
+    /// <exception cref="ConnectionUnavailableException">No server responded in time, or the work threw this exception.</exception>
     public static Task RunAsync(
         this IDistributedLockProvider locks,
         string name,

@@ -1,4 +1,5 @@
 global using static ExampleContext;
+global using Polly;
 
 static class ExampleContext
 {
