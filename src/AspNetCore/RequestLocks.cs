@@ -67,7 +67,7 @@ internal sealed class RequestLocks
 
             // A release that outlasts this wait continues in the background. A request that found no server has waited long enough.
             TimeSpan wait = _isUnavailable ? TimeSpan.Zero : DistributedLockProvider.RequestOutageTimeout;
-            TimeProvider time = context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
+            TimeProvider time = context.RequestServices.GetCoordinationRecipeClock();
             await ReleaseAsync().WaitAsync(wait, time, CancellationToken.None).ConfigureAwait(RetryRules.NoThrow);
         }
 

@@ -42,9 +42,9 @@ public static class CoordinationCacheExtensions
         services.AddOptions<CacheInvalidationOptions>().Configure(options => configure?.Invoke(options));
         services.PostConfigure<HybridCacheOptions>(static options =>
             options.MaximumKeyLength = int.CreateSaturating((long)options.MaximumKeyLength + EntryStore.SuffixLength));
-        services.AddSingleton(s => new RemovalTracker(ClientOf(s), root, s.GetRequiredService<TimeProvider>(), LoggerOf(s)));
+        services.AddSingleton(s => new RemovalTracker(ClientOf(s), root, s.GetCoordinationRecipeClock(), LoggerOf(s)));
         services.AddSingleton(s =>
-            new RemovalQueue(s.GetRequiredService<RemovalTracker>(), ClientOf(s), s.GetRequiredService<TimeProvider>(), LoggerOf(s)));
+            new RemovalQueue(s.GetRequiredService<RemovalTracker>(), ClientOf(s), s.GetCoordinationRecipeClock(), LoggerOf(s)));
 
         object innerKey = MoveToPrivateKey(services);
         services.AddHostedService(s => new StartupCheck(s, innerKey, LoggerOf(s)));

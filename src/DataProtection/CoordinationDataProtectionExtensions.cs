@@ -37,7 +37,7 @@ public static class CoordinationDataProtectionExtensions
             options.XmlRepository = new ZnodeXmlRepository(
                 key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key),
                 keys,
-                services.GetService<TimeProvider>() ?? TimeProvider.System,
+                services.GetCoordinationRecipeClock(),
                 LoggerOf(services));
         });
         if (BuildTool.Current is not null)

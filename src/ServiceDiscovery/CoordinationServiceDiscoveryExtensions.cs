@@ -72,6 +72,6 @@ public static class CoordinationServiceDiscoveryExtensions
         new(
             services.GetRequiredService<IOptionsMonitor<ServiceDirectoryOptions>>().Get(name).BasePath,
             services.GetRequiredService<IOptionsMonitor<CoordinationDiscoveryOptions>>().Get(name).InitialLookupTimeout,
-            services.GetRequiredService<TimeProvider>(),
+            services.GetCoordinationRecipeClock(),
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Coordination.ServiceDiscovery")));
 }

@@ -40,7 +40,7 @@ public static class CoordinationHttpClientBuilderExtensions
         builder.Services.AddKeyedSingleton(name, (services, _) => new ServiceRouter(
             Directory(services, serviceKey),
             services.OptionsNamed<ServicePickerOptions>(name),
-            services.GetService<TimeProvider>() ?? TimeProvider.System,
+            services.GetCoordinationRecipeClock(),
             serviceKey is null ? services.GetService<RecipeContext>() : services.GetKeyedService<RecipeContext>(serviceKey)));
 
         // PostConfigure runs after all other HttpClient configuration, so it also adjusts a primary handler that is set later.

@@ -148,7 +148,7 @@ public static class CoordinationRecipesBuilderExtensions
             client,
             services.RecipesLog(),
             options is { DisableMetrics: true } ? RecipeMetrics.None : services.GetRequiredService<RecipeMetrics>(),
-            services.GetService<TimeProvider>() ?? TimeProvider.System,
+            services.GetCoordinationRecipeClock(),
             Traces: options is not { DisableTracing: true });
         services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(context.Cleanups.BeginShutdown);
         return context.ForApplication(services.GetService<IHostEnvironment>()?.ApplicationName);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ServiceDiscovery.Http;
 
 namespace Coordination.ServiceDiscovery;
@@ -13,7 +14,7 @@ internal static class FailoverSetup
         if (services.Any(static service => service.ServiceType == typeof(InstanceTable)))
             return;
 
-        services.AddSingleton<InstanceTable>();
+        services.AddSingleton(static s => new InstanceTable(s.GetCoordinationRecipeClock(), s.GetRequiredService<ILoggerFactory>()));
 
         // The first filter finishes last, so no other filter can add a handler after the failover handler.
         services.Insert(0, ServiceDescriptor.Singleton<IHttpMessageHandlerBuilderFilter, ClientFilter>());
@@ -30,7 +31,7 @@ internal static class FailoverSetup
     private static bool MayRetry(HttpMessageHandler primary) => primary is DelegatingHandler;
 
     /// <summary>Covers the clients of <see cref="IHttpClientFactory"/>, which include gRPC clients.</summary>
-    private sealed class ClientFilter(InstanceTable table, TimeProvider time) : IHttpMessageHandlerBuilderFilter
+    private sealed class ClientFilter(InstanceTable table, IServiceProvider services) : IHttpMessageHandlerBuilderFilter
     {
         public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
         {
@@ -41,7 +42,7 @@ internal static class FailoverSetup
 
             chain.Insert(chain.IndexOf(resolver), new FailoverHandler.AddressRecorder());
             chain.Add(new FailoverHandler(table));
-            ConnectLimit.AddTo(builder.PrimaryHandler, time);
+            ConnectLimit.AddTo(builder.PrimaryHandler, services.GetCoordinationRecipeClock());
         };
 
         // The resolver's type is internal.
@@ -51,7 +52,7 @@ internal static class FailoverSetup
 
     /// <summary>Covers YARP's forwarder, and clients that an application builds itself.</summary>
     private sealed class HandlerFactory(
-        [FromKeyedServices(nameof(FailoverSetup))] IServiceDiscoveryHttpMessageHandlerFactory framework, InstanceTable table, TimeProvider time)
+        [FromKeyedServices(nameof(FailoverSetup))] IServiceDiscoveryHttpMessageHandlerFactory framework, InstanceTable table, IServiceProvider services)
         : IServiceDiscoveryHttpMessageHandlerFactory
     {
         public HttpMessageHandler CreateHandler(HttpMessageHandler handler)
@@ -59,7 +60,7 @@ internal static class FailoverSetup
             if (MayRetry(handler))
                 return framework.CreateHandler(handler);
 
-            ConnectLimit.AddTo(handler, time);
+            ConnectLimit.AddTo(handler, services.GetCoordinationRecipeClock());
             return new FailoverHandler.AddressRecorder { InnerHandler = framework.CreateHandler(new FailoverHandler(table) { InnerHandler = handler }) };
         }
     }
