@@ -7,13 +7,15 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Releases;
 
-/// <summary>Opens <c>replacement/</c> in tests/Releases, which eng/release-data/ToolFiles.cs wrote.</summary>
+/// <summary>Opens <c>replacement/</c> and <c>cross-signed/</c> in tests/Releases, which eng/release-data/ToolFiles.cs wrote.</summary>
 public sealed class ReleasedAuthorityTests
 {
     private static readonly string[] AuthorityFiles =
         ["old-members.pem", "old-clients.pem", "ensemble/authority/members.pem", "ensemble/authority/clients.pem"];
 
     public static TheoryData<string> Releases => [.. ReleasedFiles.Since("0.4.0")];
+
+    public static TheoryData<string> ReleasesWithCrossCertificates => [.. ReleasedFiles.Since("0.5.0")];
 
     [Theory]
     [MemberData(nameof(Releases))]
@@ -31,6 +33,21 @@ public sealed class ReleasedAuthorityTests
 
         Assert.False(await server.AcceptsAsync("old-orders.pem"));
         await server.SucceedAsync("ls /apps/orders --tls-cert ensemble/apps/orders/orders.pem --tls-ca ensemble/apps/orders/ca.pem");
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithCrossCertificates))]
+    public async Task A_cross_certificate_from_an_earlier_release_serves_a_client_that_has_only_the_old_root(string release)
+    {
+        const string read = "ls /apps/orders --tls-cert ensemble/apps/orders/orders.pem --tls-ca old-ca.pem";
+        using TempDirectory copy = ReleasedFiles.Copy(release, "cross-signed");
+        await using ReloadingServer host = await OpenAsync(copy);
+        await host.Secured.SucceedAsync(read);
+
+        await host.StepAsync("authority finish --force");
+
+        await host.Secured.SucceedAsync(read);
+        Assert.False(await host.Secured.AcceptsAsync("old-orders.pem"));
     }
 
     [Fact]
@@ -77,7 +94,7 @@ public sealed class ReleasedAuthorityTests
         var tool = new TestTool();
         tool.Directory.CopyFrom(copy.Path);
         Dictionary<string, string> authorities = AuthorityFiles.Select(file => copy.Combine(file))
-            .ToDictionary(static file => CertificateFile.ReadAll(file)[0].Subject, File.ReadAllText, StringComparer.Ordinal);
+            .ToDictionary(static file => SignerOf(CertificateFile.ReadAll(file)[0]), File.ReadAllText, StringComparer.Ordinal);
 
         // Each certificate is signed once, so that its copies in several files stay equal.
         Dictionary<string, string> renewed = new(StringComparer.Ordinal);
@@ -88,7 +105,7 @@ public sealed class ReleasedAuthorityTests
             {
                 string pem = recorded.ExportCertificatePem();
                 if (!renewed.TryGetValue(pem, out string? current))
-                    renewed[pem] = current = WithCurrentDates(recorded, authorities[recorded.Issuer]);
+                    renewed[pem] = current = WithCurrentDates(recorded, authorities[SignerOf(recorded)]);
                 Assert.Contains(pem, text, StringComparison.Ordinal);
                 text = text.Replace(pem, current, StringComparison.Ordinal);
             }
@@ -98,6 +115,12 @@ public sealed class ReleasedAuthorityTests
 
         return ReloadingServer.OpenAsync(tool, copy.Combine("data"));
     }
+
+    /// <summary>Identifies the signing key, because a new authority can have its predecessor's name. A root signs itself.</summary>
+    private static string SignerOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().SingleOrDefault()?.KeyIdentifier is { } key
+            ? Convert.ToHexString(key.Span)
+            : certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Single().SubjectKeyIdentifier!;
 
     private static string WithCurrentDates(X509Certificate2 recorded, string authorityPem)
     {
