@@ -58,7 +58,9 @@ internal sealed class LeaderLatch : ILeaderLatch
         {
             await _context.StandByUnderBuildToolAsync(either.Token);
             await _oneAtATime.WaitAsync(either.Token);
-            if (!either.IsCancellationRequested)
+
+            // The linked source is canceled by a callback, which can run after the disposal has ended the previous term.
+            if (!either.IsCancellationRequested && !_disposedToken.IsCancellationRequested)
                 return await JoinAsync(either.Token);
 
             _oneAtATime.Release();
