@@ -66,6 +66,7 @@
     - href: server/kubernetes.md
     - href: server/kubernetes-operations.md
     - href: server/ensembles.md
+    - href: server/hosted.md
     - href: server/repair.md
     - href: server/security.md
     - href: server/quorum-security.md
