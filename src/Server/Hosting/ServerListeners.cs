@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
 
@@ -80,13 +81,13 @@ internal sealed class ServerListeners : IAsyncDisposable
         IPAddress secureAddress = _options is { Tls.ListenHost: { } secureHost, Ensemble.Members: not null }
             ? ClientSettings.Preferred(await _addresses.WaitAsync(secureHost, cancellationToken))!
             : _options.Tls.ListenAddress ?? address;
-        if (_options.HasUnrequestedPlainPort && !IPAddress.IsLoopback(address))
-            address = IPAddress.Loopback;
         _certificates?.BeginWatching();
         _reserve.TryHold();
         IPEndPoint? client = null;
         IPEndPoint? secure = null;
-        if (_options.ListensOnClientPort)
+        if (_options.HasUnrequestedPlainPort && !IPAddress.IsLoopback(address))
+            client = ListenOnLoopbackInsteadOf(address);
+        else if (_options.ListensOnClientPort)
             client = Listen(ClientAcceptor, _client, new IPEndPoint(address, _options.Port), "client port");
         if (_secure is not null)
             secure = Listen(_secure, _secure, new IPEndPoint(secureAddress, _options.Tls.Port ?? 0), "TLS port");
@@ -121,6 +122,20 @@ internal sealed class ServerListeners : IAsyncDisposable
         _reserve.Dispose();
         if (_certificates is not null)
             await _certificates.DisposeAsync();
+    }
+
+    /// <summary>Servers with their own addresses can share a machine. Only the first gets the port, and the others accept only TLS.</summary>
+    private IPEndPoint? ListenOnLoopbackInsteadOf(IPAddress address)
+    {
+        bool isWildcard = address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+        try
+        {
+            return Listen(ClientAcceptor, _client, new IPEndPoint(IPAddress.Loopback, _options.Port), "client port");
+        }
+        catch (IOException e) when (!isWildcard && e.InnerException is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
+        {
+            return null;
+        }
     }
 
     private IPEndPoint Listen(ITransport transport, StreamTransport forProbes, IPEndPoint endpoint, string name)

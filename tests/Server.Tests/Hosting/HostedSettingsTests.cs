@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Server.Configuration;
 using Coordination.Server.Hosting;
@@ -75,6 +76,21 @@ public sealed class HostedSettingsTests : IDisposable
         Assert.Equal(isConfined, IPAddress.IsLoopback(server.Endpoint.Address));
         Assert.NotEqual(IPAddress.Loopback, server.SecureEndpoint?.Address);
         Assert.Equal(isConfined, HasWarning("options.PlainPort = false"));
+    }
+
+    [Fact]
+    public async Task Server_with_its_own_address_starts_although_a_neighbor_has_the_plain_port_on_loopback()
+    {
+        using TcpListener neighbor = new(IPAddress.Loopback, 0);
+        neighbor.Start();
+        int taken = ((IPEndPoint)neighbor.LocalEndpoint).Port;
+        _builder.Services.AddCoordinationServer(Section("clientPortAddress=192.0.2.1", "secureClientPort=0", "secureClientPortAddress=127.0.0.1"));
+        _builder.Services.AddCoordinationServer(options => (options.Port, options.IsPlainPortChosen) = (taken, false));
+        using IHost host = _builder.Build();
+
+        ServerHost server = await StartAsync(host);
+
+        Assert.Equal(server.SecureEndpoint, server.Endpoint);
     }
 
     [Fact]
