@@ -20,7 +20,7 @@ public sealed class RetryExampleTests
     {
         await using var fixture = new FakeFixture();
         var failing = Substitute.For<IDistributedLock>();
-        failing.AcquireAsync(Arg.Any<TimeSpan?>(), Arg.Any<CancellationToken>()).Throws(Failure(isOutage));
+        failing.AcquireAsync(Arg.Any<TimeSpan?>(), Arg.Any<CancellationToken>()).AsTask().Throws(Failure(isOutage));
         _locks.CreateLock("invoices").Returns(failing, fixture.NewClient().CreateLock("/invoices"));
 
         await RunExampleAsync(_locks, Cancellation);
