@@ -132,6 +132,9 @@ public sealed class BackgroundFailureTests : IAsyncLifetime
         await breaker.ManualControl.CloseAsync();
 
         await UntilRecoveredAsync();
+
+        // Stop while the proxy still runs. The job may be writing its record, and the client's stopped clock would never end that wait.
+        await _host.StopAsync();
     }
 
     [Fact]
