@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Client;
 using Coordination.Testing;
 using NSubstitute;
@@ -16,11 +17,12 @@ public sealed class RetryExampleTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "The call only configures the substitute.")]
     public async Task A_failure_to_acquire_is_retried(bool isOutage)
     {
         await using var fixture = new FakeFixture();
         var failing = Substitute.For<IDistributedLock>();
-        failing.AcquireAsync(Arg.Any<TimeSpan?>(), Arg.Any<CancellationToken>()).AsTask().Throws(Failure(isOutage));
+        failing.AcquireAsync(Arg.Any<TimeSpan?>(), Arg.Any<CancellationToken>()).Throws(Failure(isOutage));
         _locks.CreateLock("invoices").Returns(failing, fixture.NewClient().CreateLock("/invoices"));
 
         await RunExampleAsync(_locks, Cancellation);
