@@ -32,7 +32,8 @@ internal static class ServerChecks
         {
             yield return new(Severity.Warning, "latency",
                 $"{name} takes {Quantities.Duration(server.AverageLatency.Value)} on average to answer a request.",
-                "Check its CPU, and put dataLogDir on a fast disk of its own.");
+                "Check its CPU, and put dataLogDir on a fast disk of its own."
+                + (server.Role == ServerRole.Standalone ? "" : " Distance can also be the cause: each write waits for round trips between members."));
         }
 
         foreach (Finding finding in Disk(server).Concat(Resources(server)))

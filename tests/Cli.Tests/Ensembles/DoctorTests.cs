@@ -11,6 +11,16 @@ public sealed class DoctorTests
 {
     private static readonly EnsembleServer Healthy = new() { Address = "zk1:2181", Id = 1, Role = ServerRole.Leader, Lag = 0, Version = "2" };
 
+    [Theory]
+    [InlineData(ServerRole.Follower, true)]
+    [InlineData(ServerRole.Standalone, false)]
+    public void Distance_is_a_possible_cause_of_a_members_latency(ServerRole role, bool namesDistance)
+    {
+        EnsembleServer slow = Healthy with { Role = role, AverageLatency = TimeSpan.FromMilliseconds(160), PacketsReceived = 100 };
+
+        Assert.Equal(namesDistance, Assert.Single(ServerChecks.Run(slow)).ToString().Contains("Distance", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Doctor_reports_an_open_root_ACL_a_large_value_and_a_znode_with_many_children()
     {
