@@ -39,7 +39,7 @@ internal static class OpenZnodeWarning
         CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
         await client.SyncAsync(ZnodePath.Root, cancellationToken);
         var acls = new AclTree(client);
-        await acls.LoadAsync(paths.SelectMany(AncestorsOf), cancellationToken);
+        await acls.LoadAsync(paths.Where(static path => !path.IsRoot).Select(static path => path.Parent), cancellationToken);
         List<(ZnodePath Path, ZnodePath Ancestor)> candidates = [];
         foreach (ZnodePath path in paths.Where(static path => !path.IsRoot))
         {
@@ -59,11 +59,5 @@ internal static class OpenZnodeWarning
         }
 
         return null;
-    }
-
-    private static IEnumerable<ZnodePath> AncestorsOf(ZnodePath path)
-    {
-        while (!path.IsRoot)
-            yield return path = path.Parent;
     }
 }

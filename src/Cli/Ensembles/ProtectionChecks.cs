@@ -49,9 +49,10 @@ internal sealed class ProtectionChecks(ICoordinationClient client, EnsembleStatu
     {
         List<Finding> findings = [.. registry.Damaged.Select(static path => new Finding(
             Severity.Warning, "applications", $"The application record {path} is damaged.", "Delete it, and add the application again."))];
+        await _acls.LoadAsync(registry.Applications.Select(static application => application.Root), cancellationToken);
         foreach (RegisteredApplication application in registry.Applications)
         {
-            if (await FindRootProblemAsync(application.Root, cancellationToken) is { } problem)
+            if (RootProblem(await _acls.GetStoredAsync(application.Root, cancellationToken)) is { } problem)
             {
                 findings.Add(new(Severity.Warning, "applications", $"The root of {application.Name}, {application.Root}, {problem}.",
                     "Run 'coordination app add' for it again."));
@@ -63,10 +64,12 @@ internal sealed class ProtectionChecks(ICoordinationClient client, EnsembleStatu
 
     public async Task<Finding[]> QuotasAsync(List<StoredQuota> quotas, CancellationToken cancellationToken)
     {
+        string[] names = [QuotaStore.LimitsName, QuotaStore.UsageName];
+        await _acls.LoadAsync(from quota in quotas from name in names select QuotaFolder(quota.Path) / name, cancellationToken);
         List<string> unprotected = [];
         foreach (ZnodePath path in quotas.Select(static quota => quota.Path))
         {
-            ZnodePath folder = ApplicationMap.Join("/zookeeper/quota", path);
+            ZnodePath folder = QuotaFolder(path);
             if (await ApplicationMayAsync(Permissions.Delete, folder, cancellationToken)
                 || await ApplicationMayAsync(Permissions.Write, folder / QuotaStore.LimitsName, cancellationToken)
                 || await ApplicationMayAsync(Permissions.Write, folder / QuotaStore.UsageName, cancellationToken))
@@ -89,23 +92,15 @@ internal sealed class ProtectionChecks(ICoordinationClient client, EnsembleStatu
         Paths = paths,
     };
 
-    private async Task<string?> FindRootProblemAsync(ZnodePath root, CancellationToken cancellationToken)
+    /// <summary>An unreadable root has no entries, and no problem here, because the walk reports it.</summary>
+    private static string? RootProblem(IReadOnlyList<Acl>? acl) => acl switch
     {
-        try
-        {
-            ZnodeAcl acl = await client.GetAclAsync(root, cancellationToken);
-            return acl.Entries.Any(static entry => entry.Scheme == "world") ? "has world:anyone in its ACL" : null;
-        }
-        catch (ZnodeNotFoundException)
-        {
-            return "does not exist";
-        }
-        catch (AccessDeniedException)
-        {
-            // The walk reports the roots that it may not read.
-            return null;
-        }
-    }
+        null => "does not exist",
+        _ when acl.Any(static entry => entry.Scheme == "world") => "has world:anyone in its ACL",
+        _ => null,
+    };
+
+    private static ZnodePath QuotaFolder(ZnodePath path) => ApplicationMap.Join("/zookeeper/quota", path);
 
     private async Task<bool> ApplicationMayAsync(Permissions permission, ZnodePath path, CancellationToken cancellationToken)
     {

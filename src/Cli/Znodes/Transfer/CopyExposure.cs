@@ -26,7 +26,9 @@ internal sealed class CopyExposure(Invocation call, ConnectionContext settings, 
     /// <param name="values">The destination of each value that had the open ACL, and the ACL that it inherited at the source.</param>
     public async Task ConfirmAsync(IEnumerable<(ZnodePath Path, EffectiveAcl Source)> values, bool isDryRun, CancellationToken cancellationToken)
     {
-        foreach ((ZnodePath path, EffectiveAcl source) in values.Where(static value => !value.Source.IsPublic))
+        (ZnodePath Path, EffectiveAcl Source)[] protectedValues = [.. values.Where(static value => !value.Source.IsPublic)];
+        await acls.LoadAsync(protectedValues.Select(value => OnServer(value.Path)), cancellationToken);
+        foreach ((ZnodePath path, EffectiveAcl source) in protectedValues)
         {
             EffectiveAcl target = await FindAsync(path, cancellationToken);
             if (target.Owner != OnServer(path) && !await IsEnforcedAsync(cancellationToken))

@@ -39,9 +39,10 @@ internal sealed class AclTree(ICoordinationClient client)
     /// <summary>Sets the ACL of a znode that is about to be created, or that was just deleted.</summary>
     public void Assume(ZnodePath path, IReadOnlyList<Acl>? acl) => _stored[path] = acl;
 
+    /// <summary>Reads in batches all that <see cref="FindAsync"/> needs for these paths, which would otherwise cost a round trip per znode.</summary>
     public async Task LoadAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
     {
-        foreach (ZnodePath[] group in paths.Distinct().Where(path => !_stored.ContainsKey(path)).Chunk(MaxInFlight))
+        foreach (ZnodePath[] group in paths.SelectMany(SelfAndAncestors).Distinct().Where(path => !_stored.ContainsKey(path)).Chunk(MaxInFlight))
         {
             IReadOnlyList<Acl>?[] acls = await Task.WhenAll(group.Select(path => ReadAsync(path, cancellationToken)));
             for (int i = 0; i < group.Length; i++)
@@ -72,6 +73,13 @@ internal sealed class AclTree(ICoordinationClient client)
     {
         EffectiveAcl nearest = await FindAsync(path, cancellationToken);
         return nearest.IsUnreadable && nearest.Owner != path ? EffectiveAcl.None : nearest;
+    }
+
+    private static IEnumerable<ZnodePath> SelfAndAncestors(ZnodePath path)
+    {
+        yield return path;
+        while (!path.IsRoot)
+            yield return path = path.Parent;
     }
 
     private async Task<bool> AskServersAsync(CancellationToken cancellationToken)
