@@ -21,19 +21,24 @@ internal sealed class RetiredRoots(EnsembleFolder folder)
     }
 
     /// <summary>Describes the evidence that a joining server has retired roots, or returns null. Its own answer outranks its folder.</summary>
-    public async Task<string?> FindAsync(Connection connection, QuorumMember joining, CancellationToken cancellationToken)
+    public async Task<string?> FindAsync(Connection connection, QuorumMember joining, QuorumMember[] others, CancellationToken cancellationToken)
     {
         (string name, string host) = (MemberFolder.NameOf(joining.Id), joining.Addresses[0].Host);
-        if (MemberFolder.Find(folder.Location, name) is not { AdminPort: { } port } files || !files.HasCertificateFor(host))
+        bool hasFolder = MemberFolder.Find(folder.Location, name)?.HasCertificateFor(host) == true;
+
+        // The folder may have been moved to its host. Another member's has the usual port, and a certificate from the same authority.
+        IEnumerable<MemberFolder?> models = (hasFolder ? [joining] : others).Select(each => MemberFolder.Find(folder.Location, MemberFolder.NameOf(each.Id)));
+        if (models.OfType<MemberFolder>().FirstOrDefault() is not { AdminPort: { } port } model)
             return null;
 
-        bool isCrossSigned = CertificateFile.ReadAll(folder.MemberFile(name)).Count > 1;
+        string certificate = model.PathOf("member.pem");
+        bool isCrossSigned = CertificateFile.ReadAll(certificate).Count > 1;
         if (_retired.Length == 0 && !isCrossSigned)
             return null;
 
         ConnectionContext settings = await connection.GetSettingsAsync(cancellationToken);
         ConnectionContext target = folder.Servers with { Admin = $"https://{new HostPort(host, port)}", ConnectTimeout = settings.ConnectTimeout };
-        await using Connection member = connection.With(target with { TlsCert = folder.MemberFile(name) });
+        await using Connection member = connection.With(target with { TlsCert = certificate });
         await using Connection administrator = connection.With(target with { TlsCert = folder.AdministratorFile });
 
         // Both certificates are from one authority, but only the member's has a chain to the earlier roots.
@@ -42,7 +47,7 @@ internal sealed class RetiredRoots(EnsembleFolder folder)
             return Invariant($"Server {joining.Id} trusts only retired roots, {Consequence}. {Remedy}");
 
         if ((await TrustSurvey.ReadAsync(administrator, cancellationToken)).Members is not [var report] || report.ServerId != joining.Id)
-            return InFolder(name);
+            return hasFolder ? InFolder(name) : null;
         return report.AllRoots().Concat(report.SuperuserRoots()).Any(IsRetired)
             ? Invariant($"Server {joining.Id} still trusts retired roots, {Consequence}. {Remedy}")
             : null;

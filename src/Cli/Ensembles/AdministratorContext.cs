@@ -12,12 +12,22 @@ internal static class AdministratorContext
     /// <summary>Returns the new addresses of one kind, given the ensemble's folder.</summary>
     private delegate string[] Edit(string directory, AddressKind kind, string[] items);
 
-    public static Task AddAsync(Invocation call, QuorumMember member, CancellationToken cancellationToken) => UpdateAsync(
-        call,
-        (directory, kind, items) => AddressOf(member, directory, kind) is { } address && !Array.Exists(items, item => Is(item, address))
-            ? [.. items, $"{kind.Scheme}{address}"]
-            : items,
-        cancellationToken);
+    public static Task AddAsync(Invocation call, QuorumMember member, CancellationToken cancellationToken)
+    {
+        return UpdateAsync(call, Add, cancellationToken);
+
+        string[] Add(string directory, AddressKind kind, string[] items)
+        {
+            if (AddressOf(member, directory, kind) is { } address)
+                return Array.Exists(items, item => Is(item, address)) ? items : [.. items, $"{kind.Scheme}{address}"];
+
+            bool isChart = Directory.Exists(Path.Combine(directory, ChartFiles.MemberFolder));
+            bool hasHost = Array.Exists(items, item => member.Addresses[0].Host.Equals(Parse(item)?.Host, StringComparison.OrdinalIgnoreCase));
+            if (kind == Client && !isChart && !hasHost)
+                call.Output.Warning(Invariant($"{directory} has no folder with the ports of member {member.Id}. Add its addresses to your contexts."));
+            return items;
+        }
+    }
 
     public static Task RemoveAsync(Invocation call, QuorumMember member, CancellationToken cancellationToken) => UpdateAsync(
         call,
@@ -53,7 +63,8 @@ internal static class AdministratorContext
     /// <summary>Does nothing unless the context is beside the caller's certificate. The ensemble has changed, so a failure is only a warning.</summary>
     private static async Task UpdateAsync(Invocation call, Edit edit, CancellationToken cancellationToken)
     {
-        if (Path.GetDirectoryName((await call.Connection.GetSettingsAsync(cancellationToken)).TlsCert) is not { } directory)
+        string? certificate = (await call.Connection.GetSettingsAsync(cancellationToken)).TlsCert;
+        if (Path.GetDirectoryName(certificate) is not { } directory)
             return;
 
         string file = Path.Combine(directory, EnsembleFiles.Context);
@@ -72,9 +83,8 @@ internal static class AdministratorContext
                 return;
 
             PrivateFile.Replace(file, ContextFile.Format(updated));
-            call.Output.Note(await UpdateCopyAsync(call, context, updated, cancellationToken) is { } name
-                ? $"Updated the addresses in {file} and the context '{name}'. Repeat each 'coordination app add'."
-                : $"Updated the addresses in {file}. Repeat 'coordination context add --overwrite' for a saved copy, and then each 'app add'.");
+            call.Output.Note($"Updated the addresses in {file}. Repeat each 'coordination app add'.");
+            await UpdateCopiesAsync(call, context with { TlsCert = certificate }, updated, cancellationToken);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CliException)
         {
@@ -90,19 +100,19 @@ internal static class AdministratorContext
         }
     }
 
-    /// <summary>Updates the saved context that the command uses and returns its name, unless the user has given it other addresses.</summary>
-    private static async Task<string?> UpdateCopyAsync(Invocation call, ConnectionContext before, ConnectionContext after, CancellationToken cancellationToken)
+    /// <summary>Updates the saved contexts that have the caller's certificate, unless the user has given them other addresses.</summary>
+    private static async Task UpdateCopiesAsync(Invocation call, ConnectionContext before, ConnectionContext after, CancellationToken cancellationToken)
     {
-        if (call.Connection.ContextName is not { } name || !ContextStore.IsName(name))
-            return null;
+        ContextStore store = new(call.Terminal);
+        foreach (string name in store.Names.ToArray())
+        {
+            ConnectionContext copy = await ContextFile.ReadAsWrittenAsync(call.Terminal, store.FileOf(name), cancellationToken);
+            if ((copy.Server, copy.Admin, copy.TlsCert) != (before.Server, before.Admin, before.TlsCert))
+                continue;
 
-        string file = new ContextStore(call.Terminal).FileOf(name);
-        ConnectionContext copy = await ContextFile.ReadAsWrittenAsync(call.Terminal, file, cancellationToken);
-        if ((copy.Server, copy.Admin) != (before.Server, before.Admin))
-            return null;
-
-        PrivateFile.Replace(file, ContextFile.Format(copy with { Server = after.Server, Admin = after.Admin }));
-        return name;
+            PrivateFile.Replace(store.FileOf(name), ContextFile.Format(copy with { Server = after.Server, Admin = after.Admin }));
+            call.Output.Note($"Updated the addresses in the context '{name}'.");
+        }
     }
 
     private static string ChrootOf(string servers) => servers.IndexOf('/') is >= 0 and int slash ? servers[slash..] : "";

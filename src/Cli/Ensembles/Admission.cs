@@ -3,6 +3,7 @@ using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Coordination.Protocol;
+using Coordination.Server.Configuration;
 
 namespace Coordination.Cli.Ensembles;
 
@@ -14,8 +15,6 @@ namespace Coordination.Cli.Ensembles;
 /// </remarks>
 internal sealed class Admission(Invocation call, ICoordinationClient client, QuorumMember joining, TimeSpan wait)
 {
-    private const long PlaceholderOffset = 1_000_000;
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan UndoTimeout = TimeSpan.FromSeconds(30);
 
@@ -23,11 +22,11 @@ internal sealed class Admission(Invocation call, ICoordinationClient client, Quo
 
     /// <summary>Whether the list has the temporary entries of a server.</summary>
     public static bool IsPending(QuorumConfiguration list, long id) =>
-        !list.IsParticipant(id) && list.Members.Any(member => IsPlaceholder(member, id));
+        !list.IsParticipant(id) && JoinPlaceholder.IsListed(id, list);
 
     /// <summary>Returns the members besides a server and its placeholder.</summary>
     public static QuorumMember[] Without(QuorumConfiguration list, long id) =>
-        [.. list.Members.Where(member => member.Id != id && !IsPlaceholder(member, id))];
+        [.. list.Members.Where(member => member.Id != id && !JoinPlaceholder.IsFor(id, member))];
 
     /// <summary>Returns the list in which the server votes. After a failure or an interruption, removes the temporary entries.</summary>
     public async Task<QuorumConfiguration> RunAsync(QuorumConfiguration current, CancellationToken cancellationToken)
@@ -43,15 +42,10 @@ internal sealed class Admission(Invocation call, ICoordinationClient client, Quo
         }
     }
 
-    private static QuorumMember PlaceholderOf(long id, string host) =>
-        new(id + PlaceholderOffset, QuorumRole.Observer, [new(host, QuorumPort: 1, ElectionPort: 2)], clientAddress: null);
-
-    private static bool IsPlaceholder(QuorumMember member, long id) => member.Equals(PlaceholderOf(id, member.Addresses[0].Host));
-
     private async Task<QuorumConfiguration> AdmitAsync(QuorumConfiguration list, CancellationToken cancellationToken)
     {
         QuorumMember[] others = Without(list, joining.Id);
-        QuorumMember placeholder = PlaceholderOf(joining.Id, joining.Addresses[0].Host);
+        QuorumMember placeholder = JoinPlaceholder.For(joining.Id, joining.Addresses[0].Host);
         QuorumMember observer = new(joining.Id, QuorumRole.Observer, joining.Addresses, joining.ClientAddress)
         {
             SecureClientAddress = joining.SecureClientAddress,
@@ -114,7 +108,9 @@ internal sealed class Admission(Invocation call, ICoordinationClient client, Quo
         }
         catch (Exception e) when (e is CliException or CoordinationException or OperationCanceledException)
         {
-            call.Output.Warning(Invariant($"Server {joining.Id} may still be listed. Repeat the command, or run 'coordination members remove {joining.Id}'."));
+            call.Output.Warning(
+                Invariant($"Server {joining.Id} may still be listed, and the quorum may need it. Make sure that it runs. If it refuses to start, ")
+                + Invariant($"give it its original zoo.cfg. Then repeat the command, or run 'coordination members remove {joining.Id}'."));
         }
     }
 }

@@ -82,7 +82,7 @@ internal sealed class AddMemberCommand : CliCommand
         if (existing is null && joining.SecureClientAddress is null && others.All(static member => member.SecureClientAddress is not null))
             throw CliException.Usage("The other members list a TLS port, so this one needs one too. Pass --tls-port.");
 
-        await CheckRootsAsync(call, joining, cancellationToken);
+        await CheckAgainstFolderAsync(call, joining, others, isNew: existing is null, cancellationToken);
         bool isNewVoter = existing is null && joining.IsParticipant;
         if (isNewVoter && !call.Get(_force) && await ChangeGuard.NeedsAdmissionAsync(call, current, joining, cancellationToken))
             Membership.ShowChanged(call, await new Admission(call, client, joining, call.Get(_wait) ?? DefaultWait).RunAsync(current, cancellationToken));
@@ -101,12 +101,25 @@ internal sealed class AddMemberCommand : CliCommand
         return ExitCodes.Success;
     }
 
-    private async Task CheckRootsAsync(Invocation call, QuorumMember joining, CancellationToken cancellationToken)
+    /// <summary>The server would join with swapped ports, but could not take part in an election.</summary>
+    private static string? FindSwappedPorts(EnsembleFolder folder, QuorumMember joining)
+    {
+        QuorumAddress given = joining.Addresses[0];
+        string swapped = Invariant($"{new HostPort(given.Host, given.ElectionPort)}:{given.QuorumPort}");
+        string? prepared = MemberFolder.Find(folder.Location, MemberFolder.NameOf(joining.Id))?.Setting(Invariant($"server.{joining.Id}"));
+        return prepared?.StartsWith($"{swapped}:", StringComparison.OrdinalIgnoreCase) == true
+            ? Invariant($"The ports are swapped: server {joining.Id} was prepared as {swapped}.")
+            : null;
+    }
+
+    private async Task CheckAgainstFolderAsync(Invocation call, QuorumMember joining, QuorumMember[] others, bool isNew, CancellationToken cancellationToken)
     {
         string? problem;
         try
         {
-            problem = await new RetiredRoots(await _folder.OpenAsync(call, cancellationToken)).FindAsync(call.Connection, joining, cancellationToken);
+            EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
+            problem = await new RetiredRoots(folder).FindAsync(call.Connection, joining, others, cancellationToken);
+            problem ??= isNew ? FindSwappedPorts(folder, joining) : null;
         }
         catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException)
         {

@@ -43,10 +43,19 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
 
         DynamicConfigurationFiles files = new(PhysicalDisk.Instance, file);
         QuorumConfiguration? proposed = options.ReconfigEnabled ? Read(files.ReadNext) : null;
-        Join(members, image, id => ConfigurationFiles.FindOwn(members, proposed, id));
+        Join(members, image, id => ConfigurationFiles.FindOwn(members, proposed, id) ?? Read(() => FindJoining(files, members, id)));
         ensemble.Proposed = proposed;
         ensemble.Replaced = proposed is null ? null : Read(() => files.ReadReplacedBy(proposed));
     }
+
+    /// <summary>
+    /// Finds the addresses of a server that stopped while only its placeholder was listed. It must start, because the leader may have
+    /// proposed a list that needs its vote.
+    /// </summary>
+    private static QuorumMember? FindJoining(DynamicConfigurationFiles files, QuorumConfiguration members, long id) =>
+        JoinPlaceholder.IsListed(id, members) && files.ReadReplacedBy(members)?.Find(id) is { } observer
+            ? new(id, QuorumRole.Participant, observer.Addresses, observer.ClientAddress) { SecureClientAddress = observer.SecureClientAddress }
+            : null;
 
     /// <summary>
     /// Configures this server from the member list in the data directory (<c>coordination.membersInDataDir</c>). If this server is in the
@@ -76,7 +85,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
             throw _rules.Invalid(
                 $"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' "
                 + Invariant($"gives this server the id {id}, but ")
-                + Invariant($"the member list has no server.{id}. Correct the id or the list"));
+                + Invariant($"the member list has no server.{id}. Correct the id or the list")
+                + (members.Version > 0 ? ". To add this server to the ensemble, give it its original zoo.cfg again" : ""));
 
         if (TakeClientAddress(own, isMember: true) is { } conflict)
             throw _rules.Invalid(conflict);

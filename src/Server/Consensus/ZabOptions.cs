@@ -63,6 +63,9 @@ internal sealed record ZabOptions
     /// </summary>
     public bool StoresMembers { get; init; }
 
+    /// <summary>Whether every peer must authenticate, so that a member list from an election is not from a stranger.</summary>
+    public bool AuthenticatesPeers { get; init; }
+
     /// <summary>How many bytes of already applied log entries stay in memory for synchronizing learners.</summary>
     public int MaxHistoryBytes { get; init; } = DefaultHistoryBytes;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Coordination.Protocol;
-using Coordination.Server.Diagnostics;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;

@@ -295,6 +295,7 @@ internal sealed class Member : IAsyncDisposable
         ElectionTimeout = Math.Max(MinElectionTimeout, (int)_options.HeartbeatTimeout.TotalMilliseconds),
         LimitsSizeForApache = options.ApacheIgnoresMaxRequestSize && options.MaxRequestSize > ApacheSizeLimit.MaxRequestBytes,
         ReconfigEnabled = options.ReconfigEnabled,
+        AuthenticatesPeers = options.AuthenticatesMembers,
         StoresMembers = _options.MembersInDataDirectory,
         HasObserverMasters = _options.ObserverMasterPort > 0,
         ForceSnapshot = _options.ForceSnapshots,

@@ -32,6 +32,8 @@ public sealed class PrepareMemberTests
         Assert.Contains($"members add '{line}'", prepared.Output, StringComparison.Ordinal);
         Assert.Empty(prepared.Error);
 
+        (await tool.RunAsync("members", "add", $"4=127.0.0.1:{ports[1]}:{ports[0]}", "--observer", "--client-port", $"{ports[3]}"))
+            .Expect(ExitCodes.CheckFailed, "The ports are swapped");
         for (int i = 0; i < 2; i++)
             await tool.SucceedAsync("members", "add", line, "--observer", "--client-port", $"{ports[3]}", "--server", $"127.0.0.1:{ensemble.TlsPort}");
 

@@ -180,6 +180,24 @@ public sealed class EnsembleConfigurationTests : IDisposable
     }
 
     [Fact]
+    public void Server_that_stopped_while_it_was_joining_starts_but_a_removed_one_does_not()
+    {
+        const string first = "server.1=a:2888:3888\n";
+        const string placeholder = "server.1000002=b:1:2:observer\n";
+        string current = _directory.Combine("zoo.cfg.dynamic.100000006");
+        string lines = $"{Limits}reconfigEnabled=true\nstandaloneEnabled=false\ndynamicConfigFile={ConfigurationFixture.Escape(current)}\n";
+        File.WriteAllText(_directory.Combine("zoo.cfg.dynamic.100000005"), $"{first}{placeholder}server.2=b:2888:3888:observer\n");
+        File.WriteAllText(current, first + placeholder);
+
+        EnsembleOptions ensemble = Read(lines).Options.Ensemble;
+
+        Assert.Equal(QuorumMember.Parse(2, "b:2888:3888"), ensemble.Own);
+        Assert.False(ensemble.Members!.IsParticipant(2));
+        File.WriteAllText(current, first);
+        Refuses(lines, "its original zoo.cfg");
+    }
+
+    [Fact]
     public void Client_address_in_the_server_line_is_used_but_is_refused_if_it_contradicts_zoo_cfg()
     {
         const string list = "server.1=a:1:2\nserver.2=b:1:2:participant;127.0.0.1:2777\nserver.3=c:1:2\n";

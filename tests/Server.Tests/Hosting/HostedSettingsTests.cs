@@ -78,6 +78,18 @@ public sealed class HostedSettingsTests : IDisposable
         Assert.Equal(isConfined, HasWarning("options.PlainPort = false"));
     }
 
+    [Theory]
+    [InlineData("tickTime=2000", true)]
+    [InlineData("clientPort=2181", false)]
+    public void Plain_port_that_only_options_binding_has_opened_causes_a_warning(string key, bool warns)
+    {
+        _builder.Services.AddCoordinationServer(Section("secureClientPort=0", key));
+        _builder.Services.Configure<CoordinationServerOptions>(new ConfigurationBuilder().AddCommandLine(["MaxConnections=5"]).Build());
+        using IHost host = _builder.Build();
+
+        Assert.Equal(warns, IsolationWarnings.For(OptionsOf(host)).Any(static warning => warning.Contains("options binding", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Server_with_its_own_address_starts_although_a_neighbor_has_the_plain_port_on_loopback()
     {

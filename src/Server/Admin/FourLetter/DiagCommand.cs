@@ -99,7 +99,6 @@ internal static class DiagCommand
         yield return Switch("db.autocreate", options.CreateDatabase);
         yield return Switch("digest.enabled", options.WriteDigests);
         yield return Switch("leaderServes", options.Ensemble.LeaderServes);
-        yield return Switch(
-            "memberAuthentication", options.QuorumTls is { Enabled: true, PortUnification: false } || options.QuorumSasl.RequireIncoming);
+        yield return Switch("memberAuthentication", options.AuthenticatesMembers);
     }
 }

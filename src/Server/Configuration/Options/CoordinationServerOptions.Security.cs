@@ -23,10 +23,14 @@ public sealed partial class CoordinationServerOptions
     /// <summary>Whether to open <see cref="Port"/>. <see cref="PlainPort"/> is ignored if the TLS settings need that port.</summary>
     internal bool ListensOnClientPort => PlainPort || Tls.OnClientPort || Tls.Port is null;
 
+    internal bool AuthenticatesMembers => QuorumTls is { Enabled: true, PortUnification: false } || QuorumSasl.RequireIncoming;
+
     /// <summary>Whether a key, a member line or code has set <see cref="Port"/> or <see cref="PlainPort"/>.</summary>
     internal bool IsPlainPortChosen { get; set; }
 
     internal bool SectionHasTlsPort { get; set; }
+
+    internal bool SectionHasClientPort { get; set; }
 
     /// <summary>Whether the plain-text port is open although the same keys in a <c>zoo.cfg</c> would accept only TLS.</summary>
     internal bool HasUnrequestedPlainPort => SectionHasTlsPort && !IsPlainPortChosen && Tls is { Port: not null, OnClientPort: false };

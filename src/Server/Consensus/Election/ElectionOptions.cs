@@ -44,7 +44,7 @@ internal sealed record ElectionOptions
     {
         MyId = options.Sid,
         AdoptsConfigurations = options.ReconfigEnabled,
-        AdoptsAnyFirstVersion = options.StoresMembers,
+        AdoptsAnyFirstVersion = options.StoresMembers || options.AuthenticatesPeers,
         MaxEpochJump = options.MaxEpochJump,
         MinInterval = options.MinNotificationInterval,
         MaxInterval = options.MaxNotificationInterval,

@@ -35,6 +35,7 @@ public sealed class GrowthTests
         }
 
         Assert.Equal("1 voter, 2 voter, 3 voter", await hosts.MembersAsync());
+        Assert.Contains("zk3.example:2281", await hosts.SucceedAsync("status"), StringComparison.Ordinal);
         requests.SendTo(await hosts.StartApplicationAsync("orders"));
         await requests.ProgressAsync();
         await first.Process.StopAsync(Hang.Limit);

@@ -25,6 +25,26 @@ public sealed class NamedMemberTests
     }
 
     [Fact]
+    public async Task A_restored_server_grows_also_if_the_new_members_folder_was_moved_away()
+    {
+        await using NamedHosts hosts = await CreateAsync();
+        await hosts.InitAsync(members: 1);
+        await hosts.SucceedAsync("backup first.snapshot");
+        await hosts.KillAsync(1);
+        await hosts.SucceedAsync("restore first.snapshot --data-dir host-1/data --overwrite");
+        await hosts.ServeAsync(1);
+        await Eventually.HoldsAsync(async () => (await hosts.RunAsync("end-hold --yes")).ExitCode == ExitCodes.Success, hosts.ToString);
+        await hosts.SucceedAsync($"members prepare {LineOf(2)}");
+        await hosts.DeployAsync(2);
+        await hosts.ShellAsync("rm -r ensemble/member-2");
+
+        string added = await hosts.SucceedAsync($"members add {LineOf(2)}");
+
+        Assert.Equal("1 voter, 2 voter", await hosts.MembersAsync());
+        Assert.Contains("Add its addresses to your contexts", added, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_failed_or_interrupted_addition_is_undone_and_a_killed_one_can_be_repeated()
     {
         string add = $"members add {LineOf(3)}";
@@ -132,6 +152,9 @@ public sealed class NamedMemberTests
         await hosts.DeployAsync(2);
         await hosts.ShellAsync("cp ensemble/member-1/*-ca.pem ensemble/member-2");
         await RefuseAsync("", "trusts only retired roots");
+        await hosts.ShellAsync("mv ensemble/member-2 moved");
+        await RefuseAsync("", "trusts only retired roots");
+        await hosts.ShellAsync("mv moved ensemble/member-2");
         string findings = await hosts.ExpectAsync(ExitCodes.CheckFailed, "doctor --context production --server zk1.example:2281,zk2.example:2281");
         Assert.Contains("retired roots", findings, StringComparison.Ordinal);
         await hosts.ShellAsync("for file in members-ca.pem clients-ca.pem; do cat host-1/$file >> host-2/$file; done");

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Diagnostics;
+namespace Coordination.Server.Hosting;
 
 /// <summary>Messages about a server that an application hosts: events 130 to 139.</summary>
 internal static partial class HostingLog
