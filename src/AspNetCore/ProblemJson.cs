@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -36,6 +37,8 @@ internal sealed partial class ProblemJson : IPostConfigureOptions<HttpJsonOption
         options.TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, Metadata.Default);
     }
 
+    // Without the derived type, the application's validation problems would be written without their errors.
     [JsonSerializable(typeof(ProblemDetails))]
+    [JsonSerializable(typeof(HttpValidationProblemDetails))]
     private sealed partial class Metadata : JsonSerializerContext;
 }

@@ -95,9 +95,6 @@ internal sealed record ConfigurationState
     public ConfigurationState Approving() =>
         this with { Approved = Values, Saved = Unsaved is { Keys.IsEmpty: false } ? Unsaved : Saved, Unsaved = null };
 
-    /// <summary>Takes back an approval, because the next start needs the values that the fallback file had before.</summary>
-    public ConfigurationState RestoringFile(ConfigurationValues file) => Saved is null ? this : this with { Saved = file, Unsaved = Unsaved ?? Saved };
-
     private bool LosesRoot(ConfigurationRead read, ConfigurationRules rules)
     {
         if (read.HasRoot)

@@ -91,9 +91,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     {
         bool isDefault = Registration.EarlyAssignments?.RecordAssignment(key, value) == true;
         if (isDefault)
-            return;
-
-        if (_state.HasStarted && !IsPreset(key))
+            Registration.EarlyReads?.RecordDefault(key);
+        else if (_state.HasStarted && !IsPreset(key))
             base.Set(key, value);
         else
             _preset = _preset.With(key, value);
@@ -375,10 +374,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (isApproved && verdict is not null && !IsStale)
             History.RecordApplied(Values, _progress.Zxid);
 
-        if (isApproved && verdict is not { HoldsBackFile: true })
+        bool holdsBackFile = FileValues is null ? verdict is { HoldsBackFirstFile: true } : verdict is { HoldsBackExistingFile: true };
+        if (isApproved && !holdsBackFile)
             MoveTo(State.Approving());
-        else if (!_state.HasChanged && verdict?.StartsOnFileOf(this) == true)
-            MoveTo(State.RestoringFile(FileValues!));
 
         bool awaitsStart = isApproved && verdict is { IsProvisional: true };
         bool mayUseFile = awaitsStart && !_state.HasChanged && FileValues?.KeysThatDiffer(Values).Any() == true;

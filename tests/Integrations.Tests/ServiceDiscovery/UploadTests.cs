@@ -18,7 +18,7 @@ namespace Coordination.ServiceDiscovery.Tests;
 /// <summary>Sends bodies with <c>Expect: 100-continue</c> through the provider, the discovery handler and YARP.</summary>
 public sealed class UploadTests : IAsyncLifetime
 {
-    private const int Length = 10_000;
+    private const int Length = 1_100_000;
 
     private readonly ConcurrentQueue<long> _stored = new();
     private Fixture _fixture = null!;
@@ -93,6 +93,15 @@ public sealed class UploadTests : IAsyncLifetime
         Assert.Equal([Length], _stored);
     }
 
+    [Theory]
+    [MemberData(nameof(Routes))]
+    public async Task A_small_upload_goes_without_the_header_that_would_let_it_be_repeated(string route)
+    {
+        using HttpClient http = await StartCallerAsync(route, await StartStoreAsync(), await StartStoreAsync());
+
+        Assert.Equal(HttpStatusCode.OK, await UploadAsync(http, "/without-expectation", 500_000));
+    }
+
     // With .NET's default, the body would be sent unasked after 1 s.
     private static SocketsHttpHandler NewSockets() => new() { UseProxy = false, Expect100ContinueTimeout = Hang.Limit };
 
@@ -119,6 +128,10 @@ public sealed class UploadTests : IAsyncLifetime
             if (context.Request.Path == "/forbidden")
             {
                 context.Response.StatusCode = (int)HttpStatusCode.Forbidden;
+            }
+            else if (context.Request.Path == "/without-expectation" && context.Request.Headers.Expect.Count > 0)
+            {
+                context.Response.StatusCode = (int)HttpStatusCode.ExpectationFailed;
             }
             else if (context.Request.Path == "/moved")
             {

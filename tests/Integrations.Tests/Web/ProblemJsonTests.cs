@@ -39,6 +39,16 @@ public sealed class ProblemJsonTests(ServerFixture server) : IClassFixture<Serve
         Assert.Equal("north", (string?)problem["shop"]);
     }
 
+    [Fact]
+    public async Task The_applications_validation_problem_keeps_its_errors()
+    {
+        await using WebApplication app = await StartAsync(static _ => { });
+
+        JsonNode problem = await GetProblemAsync(app, "/invalid", HttpStatusCode.BadRequest);
+
+        Assert.Equal("missing", (string?)problem["errors"]?["name"]?[0]);
+    }
+
     private static async Task<JsonNode> GetProblemAsync(WebApplication app, string url, HttpStatusCode status)
     {
         IDistributedLockProvider locks = app.Services.GetRequiredService<IDistributedLockProvider>();
@@ -64,6 +74,7 @@ public sealed class ProblemJsonTests(ServerFixture server) : IClassFixture<Serve
         configure(builder.Services);
         WebApplication app = builder.Build();
         app.MapControllers();
+        app.MapGet("/invalid", static () => Results.ValidationProblem(new Dictionary<string, string[]> { ["name"] = ["missing"] }));
         app.MapGet("/names", static (string? name) => name).RequireLock("names/{name}", TimeSpan.Zero);
         app.MapGet("/endless", (CancellationToken ct) =>
         {

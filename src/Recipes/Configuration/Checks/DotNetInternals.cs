@@ -68,7 +68,9 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
     /// </summary>
     public bool AppearsBound(Type options) => options.Namespace?.Split('.')[0] is "Microsoft" or "Polly"
         ? Has(typeof(IOptionsChangeTokenSource<>), options)
-        : Has(typeof(IConfigureOptions<>), options) || Has(typeof(IPostConfigureOptions<>), options);
+        : HasSetup(options);
+
+    public bool HasSetup(Type options) => Has(typeof(IConfigureOptions<>), options) || Has(typeof(IPostConfigureOptions<>), options);
 
     /// <summary>Gives <c>ValidateOnStart</c> the standard factories. Version 11 runs asynchronous validators only with exactly that type.</summary>
     public IEnumerable<IConfigureOptions<TOptions>> WithStandardFactories<TOptions>(IEnumerable<IConfigureOptions<TOptions>> setups)

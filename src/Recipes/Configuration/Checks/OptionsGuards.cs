@@ -43,8 +43,12 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
         .Select(awaited => Of(awaited.Key.Type, awaited.Key.Name))
         .Where(static guard => !guard.IsLive);
 
-    /// <summary>A batch program never starts its host, so the fallback file does not wait for options that are not bound.</summary>
-    public IEnumerable<OptionsGuard> AwaitedByFile => Awaited.Where(guard => Internals.AppearsBound(guard.Type));
+    /// <summary>
+    /// A batch program never starts its host, so a first fallback file waits only for options that appear bound. An existing file has the
+    /// last values that worked, so it waits for all options with setup code, which may read the configuration.
+    /// </summary>
+    public IEnumerable<OptionsGuard> AwaitedByFile(bool exists) =>
+        Awaited.Where(guard => exists ? Internals.HasSetup(guard.Type) : Internals.AppearsBound(guard.Type));
 
     public OptionsGuard Of(Type type, string name) => _guards.GetValueOrDefault(new(type, name))
         ?? (_guards.Count < Capacity ? _guards.GetOrAdd(new(type, name), new OptionsGuard(type, name, this)) : new(type, name, this));

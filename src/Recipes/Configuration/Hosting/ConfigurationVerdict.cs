@@ -8,7 +8,9 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
     /// <summary>Whether <c>ValidateOnStart</c> may yet reject the values. It is read first, so that no rejection in between is missed.</summary>
     public bool IsProvisional { get; } = guards.Awaited.Any();
 
-    public bool HoldsBackFile { get; } = guards.AwaitedByFile.Any();
+    public bool HoldsBackFirstFile { get; } = guards.AwaitedByFile(exists: false).Any();
+
+    public bool HoldsBackExistingFile { get; } = guards.AwaitedByFile(exists: true).Any();
 
     public OptionsFailure[] Failures { get; } = [.. guards.All.SelectMany(static guard => guard.Failures())];
 
@@ -20,10 +22,6 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
 
     public bool HasListenerFailed(CoordinationConfigurationProvider provider) => provider.ListenerError is { } thrown
         && new AggregateException(thrown).Flatten().InnerExceptions.Any(error => !guards.Reported.TryGetValue(error, out _));
-
-    /// <summary>Whether options with <c>ValidateOnStart</c> work only with the values that a source's fallback file had at startup.</summary>
-    public bool StartsOnFileOf(CoordinationConfigurationProvider provider) => provider.FileValues is { } file
-        && guards.All.Any(guard => guard.ValidatesOnStart && guard.EarlierValuesInUse?.GetValueOrDefault(provider) == file);
 
     /// <summary>A source reports a failure in a section that it supplies or has deleted. If no source supplies it, they all report it.</summary>
     public OptionsFailure? RejectionOf(CoordinationConfigurationProvider provider) => Array.Find(Rejections, failure =>

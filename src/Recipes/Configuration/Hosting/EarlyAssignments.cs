@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -8,6 +9,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class EarlyAssignments(IConfiguration configuration)
 {
+    private readonly ConcurrentDictionary<string, string?> _returned = new(StringComparer.OrdinalIgnoreCase);
     private Read? _last;
     private Read? _beforeLast;
 
@@ -18,7 +20,7 @@ internal sealed class EarlyAssignments(IConfiguration configuration)
     public void RecordRead(string key)
     {
         if (!IsLookingUp)
-            (_beforeLast, _last) = (_last, new(key, LookUp(key)));
+            (_beforeLast, _last) = (_last, new(key, _returned[key] = LookUp(key)));
     }
 
     public void ForgetReads() => (_beforeLast, _last) = (null, null);
@@ -29,11 +31,11 @@ internal sealed class EarlyAssignments(IConfiguration configuration)
         // The default can come from another key.
         Read? read = _last is { } last && !last.IsOf(key) && last.Value == value ? _beforeLast : _last;
         ForgetReads();
-        if (read?.IsOf(key) != true)
-            return false;
+        bool followsRead = read?.IsOf(key) == true && (string.IsNullOrEmpty(read.Value) || read.Value == value);
 
-        bool replacesNothing = string.IsNullOrEmpty(read.Value) || read.Value == value;
-        return replacesNothing && LookUp(key) == value;
+        // The same object came from the read, however long ago. An equal string from elsewhere is an override.
+        bool writesBack = _returned.TryRemove(key, out string? returned) && ReferenceEquals(returned, value);
+        return (followsRead || writesBack) && LookUp(key) == value;
     }
 
     private string? LookUp(string key)

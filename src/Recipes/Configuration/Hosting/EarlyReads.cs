@@ -9,6 +9,7 @@ internal sealed class EarlyReads(IConfiguration configuration)
 {
     private readonly ConcurrentDictionary<string, string?> _keys = new(StringComparer.OrdinalIgnoreCase);
     private readonly ConcurrentDictionary<string, HashSet<string>> _sections = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, bool> _defaults = new(StringComparer.OrdinalIgnoreCase);
     private volatile bool _hasStopped;
 
     public void RecordKey(string key)
@@ -16,6 +17,8 @@ internal sealed class EarlyReads(IConfiguration configuration)
         if (!_hasStopped)
             _keys.TryAdd(key, null);
     }
+
+    public void RecordDefault(string key) => _defaults[key] = true;
 
     public void RecordSection(string? path)
     {
@@ -53,7 +56,9 @@ internal sealed class EarlyReads(IConfiguration configuration)
     {
         IEnumerable<(string Key, string Problem)> changed = _keys
             .Where(read => provider.TryGet(read.Key, out _) && configuration[read.Key] != read.Value)
-            .Select(static read => (read.Key, "was read before the host was built, and its stored value is different."));
+            .Select(read => (read.Key, _defaults.ContainsKey(read.Key)
+                ? "was read and then assigned before the host was built. The assignment counts as a default, so the stored value wins."
+                : "was read before the host was built, and its stored value is different."));
         IEnumerable<(string Key, string Problem)> added = _sections.SelectMany(read => provider.Values.ChildrenOf(read.Key)
             .Where(child => !read.Value.Contains(child))
             .Select(child => (ConfigurationPath.Combine(read.Key, child), "was not loaded yet when its section was read before the host was built.")));

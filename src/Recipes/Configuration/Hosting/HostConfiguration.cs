@@ -234,9 +234,11 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             if (guards.HasStarted)
                 return;
 
-            string[] unvalidated = [.. guards.AwaitedByFile.Select(static guard => guard.Label).Order(StringComparer.Ordinal)];
             foreach (CoordinationConfigurationProvider provider in guards.Providers())
-                provider.FinishFallbackFile(unvalidated);
+            {
+                IEnumerable<OptionsGuard> unvalidated = guards.AwaitedByFile(exists: provider.FileValues is not null);
+                provider.FinishFallbackFile([.. unvalidated.Select(static guard => guard.Label).Order(StringComparer.Ordinal)]);
+            }
         }
     }
 }

@@ -11,8 +11,8 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal readonly struct ResendGuard : IDisposable
 {
-    /// <summary>Over HTTP/1.1, .NET sends a body of up to this length even if the server has refused it, so the header saves nothing.</summary>
-    private const int SmallBodyLength = 1024;
+    /// <summary>For a body up to this length, preventing a resend to the same instance matters more than an early refusal.</summary>
+    private const int SmallBodyLength = 1024 * 1024;
 
     private readonly HttpRequestMessage _request;
     private readonly bool _addsContent;

@@ -17,6 +17,8 @@ public sealed class AssignedKeyTests : HostFixture
         ["default from another key"] = static c => c[Key] ??= c["Other"],
         ["default for an empty value"] = static c => c[Key] = string.IsNullOrEmpty(c[Key]) ? "default" : c[Key],
         ["section and other case"] = static c => c.GetSection("JWT")["key"] = c.GetValue(Key, "default"),
+        ["two keys written back"] = static c => (c[Key], c["Jwt:Issuer"]) = (c["Unset"] ?? c[Key], c["Unset"] ?? c["Jwt:Issuer"]),
+        ["equal override after other reads"] = static c => _ = (c[Key], c["Unset"], c[Key] = new string("local".AsSpan())),
         ["default twice"] = static c => _ = (c[Key] ??= "default", c[Key] = c[Key]),
         ["override with the local value"] = static c => c[Key] = "local",
         ["override, then default"] = static c => _ = (c[Key] = "code", c[Key] = c["Unset"] ?? c[Key]),
@@ -44,6 +46,19 @@ public sealed class AssignedKeyTests : HostFixture
 
             Assert.Equal((local, loaded[Key]), (local, builder.Configuration[Key]));
         }
+    }
+
+    [Fact]
+    public async Task A_default_that_loses_to_the_stored_value_causes_a_warning()
+    {
+        await WriteAsync("/config/Jwt/Key", "stored");
+
+        HostApplicationBuilder builder = WithLocalValue(null);
+        builder.Configuration[Key] ??= "default";
+        using IHost host = builder.Build();
+        await host.StartAsync();
+
+        await UntilAsync(() => Log.Problems().Any(static text => text.Contains("counts as a default", StringComparison.Ordinal)), "the instance warns");
     }
 
     [Fact]

@@ -13,26 +13,58 @@ public sealed class UnstartedHostTests : HostFixture
     private const string AttemptsPath = "/config/Http/Retry/MaxRetryAttempts";
 
     [Fact]
-    public async Task Unbound_options_do_not_hold_back_the_file_and_their_setup_does_not_run()
+    public async Task Unbound_options_do_not_hold_back_the_first_file_and_their_setup_does_not_run()
     {
         int setups = 0;
+        await WriteAsync("/config/Db", "first");
+
+        using (Build(AddHandlers))
+            Assert.Equal("first", Saved().GetValueOrDefault("Db"));
+
+        Assert.Equal(0, setups);
+        Assert.Empty(Log.Problems());
+
+        void AddHandlers(IServiceCollection services)
+        {
+            services.AddHttpClient("tuned").AddStandardResilienceHandler(_ => setups++);
+            services.AddHttpClient("hedged").AddStandardHedgingHandler();
+        }
+    }
+
+    [Fact]
+    public async Task Options_without_setup_code_never_hold_back_the_file()
+    {
         foreach (string value in new[] { "first", "second" })
         {
             await WriteAsync("/config/Db", value);
 
-            using IHost host = Build(services =>
+            using IHost host = Build(static services =>
             {
                 services.AddHttpClient("plain").AddStandardResilienceHandler();
-                services.AddHttpClient("tuned").AddStandardResilienceHandler(_ => setups++);
-                services.AddHttpClient("hedged").AddStandardHedgingHandler();
                 services.AddOptionsWithValidateOnStart<Batch>();
             });
 
             Assert.Equal(value, Saved().GetValueOrDefault("Db"));
         }
 
-        Assert.Equal(0, setups);
         Assert.Empty(Log.Problems());
+    }
+
+    [Theory]
+    [InlineData("-1", false, "2")]
+    [InlineData("3", true, "3")]
+    public async Task Library_options_with_a_delegate_replace_a_file_only_once_they_are_used(string stored, bool usesClient, string saved)
+    {
+        await File.WriteAllTextAsync(Fallback, $$"""{"{{Attempts}}":"2"}""");
+        await WriteAsync(AttemptsPath, stored);
+
+        using (IHost host = Build(AddTunedHandler))
+        {
+            if (usesClient)
+                host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("tuned").Dispose();
+        }
+
+        Assert.Equal((saved, usesClient ? 0 : 1), (Saved()[Attempts], Log.Problems().Length));
     }
 
     [Theory]
@@ -88,14 +120,16 @@ public sealed class UnstartedHostTests : HostFixture
         foreach (string value in new[] { "2", "-1", "-1" })
         {
             await WriteAsync(AttemptsPath, value);
-            using IHost host = Build(static services => services.AddHttpClient("tuned").AddStandardResilienceHandler()
-                .Configure(static (options, provider) => provider.GetRequiredService<IConfiguration>().Bind("Http", options)));
+            using IHost host = Build(AddTunedHandler);
 
             await host.StartAsync();
 
             Assert.Equal("2", Saved()[Attempts]);
         }
     }
+
+    private static void AddTunedHandler(IServiceCollection services) => services.AddHttpClient("tuned").AddStandardResilienceHandler()
+        .Configure(static (options, provider) => provider.GetRequiredService<IConfiguration>().Bind("Http", options));
 
     private static void AddBoundHandler(IServiceCollection services) => services
         .AddOptions<HttpStandardResilienceOptions>(services.AddHttpClient("bound").AddStandardResilienceHandler().PipelineName).BindConfiguration("Http");
