@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Coordination.Protocol;
@@ -76,8 +77,7 @@ internal sealed class ApplicationServers
         string[] hosts = [.. status.Configuration?.Members.Select(static member => member.Addresses[0].Host) ?? []];
         string? port = status.Servers.Select(static server => server.Diagnostics.GetValueOrDefault("secure_client_port")).OfType<string>().FirstOrDefault();
         bool arePods = hosts is [_, ..] && Array.TrueForAll(hosts, static host => ServiceOf(host) is not null);
-        bool isForwarded = own.Hosts.Split(',').All(static host => Uri.TryCreate($"http://{host.Trim()}", UriKind.Absolute, out Uri? uri) && uri.IsLoopback);
-        if (!arePods || !isForwarded || own.Tls != true || port is null)
+        if (!arePods || !IsLoopback(own.Hosts) || own.Tls != true || port is null)
             return null;
 
         // Only the Service keeps its address while the only voter restarts. The administrator's connection proves that the certificate names it.
@@ -104,18 +104,37 @@ internal sealed class ApplicationServers
     {
         if (InCluster(own, status) is { } inCluster)
             return new(inCluster);
-        if (ServerFeature.LeftOut(status) is [])
+
+        // An application on this machine uses the ports that containers publish on loopback. The certificate or its folder then names loopback.
+        ConnectionContext? direct = BehindTunnel(own, status);
+        bool mayBeLocal = own.TlsServerName is null || (earlier is not null && IsLoopback(earlier));
+        if (ServerFeature.LeftOut(status) is [] && (direct is null || mayBeLocal))
             return new(own);
 
-        return FromMemberList(status.Configuration!, own, earlier) is { } members
+        QuorumConfiguration list = status.Configuration!;
+        bool hasOwnPorts = earlier == own.Hosts || earlier == AddressesOf(list.Members, own);
+        return FromMemberList(list, direct ?? own, hasOwnPorts ? null : earlier) is { } members
             ? new(At(own, members), Warning: $"The application's settings name {members}. If it needs other addresses, pass {Name}.")
             : new(own, Warning: $"The application's settings name only {own.Hosts}. To name every member, pass {Name}.");
+    }
+
+    /// <summary>Returns the own addresses of the members that answered, if the administrator's are loopback and theirs are not.</summary>
+    private static ConnectionContext? BehindTunnel(ConnectionContext own, EnsembleStatus status)
+    {
+        string key = own.Tls == true ? "secure_client_port" : "client_port";
+        string addresses = string.Join(
+            ',',
+            from server in status.Servers
+            from member in status.Configuration?.Members ?? []
+            where member.Id == server.Id && server.Diagnostics.ContainsKey(key)
+            select new HostPort(member.Addresses[0].Host, int.Parse(server.Diagnostics[key], CultureInfo.InvariantCulture)));
+        return addresses.Length > 0 && IsLoopback(own.Hosts) && !IsLoopback(addresses) ? At(own, addresses) : null;
     }
 
     /// <summary>The earlier addresses supply the ports. They stay if they share no host with the list, which may name a private network.</summary>
     private static string? FromMemberList(QuorumConfiguration list, ConnectionContext own, string? earlier)
     {
-        if (earlier is null || earlier == own.Hosts)
+        if (earlier is null)
             return AddressesOf(list.Members, own);
 
         bool sharesHost = Parse(earlier).Any(address => list.Members.Any(member => SameHost(member.Addresses[0].Host, address.Host)));
@@ -129,6 +148,9 @@ internal sealed class ApplicationServers
             : null;
 
     private static ConnectionContext At(ConnectionContext own, string addresses) => own with { Server = addresses, TlsServerName = null };
+
+    private static bool IsLoopback(string addresses) =>
+        addresses.Split(',').All(static host => Uri.TryCreate($"http://{host.Trim()}", UriKind.Absolute, out Uri? uri) && uri.IsLoopback);
 
     private static bool SameHost(string left, string? right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 

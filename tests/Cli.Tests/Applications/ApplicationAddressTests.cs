@@ -78,6 +78,31 @@ public sealed class ApplicationAddressTests
         Assert.All((string?[])[null, earlier], generated => Assert.Equal(expected, ApplicationServers.Update(own, earlier, generated, FirstOf(3, "")).Servers.Hosts));
     }
 
+    [Theory]
+    [InlineData(3, "127.0.0.1:9000", null, "zk-1:2181,zk-2:2181,zk-3:2181")]
+    [InlineData(3, "LocalHost:9000", null, "zk-1:2181,zk-2:2181,zk-3:2181")]
+    [InlineData(3, "[::1]:9000", null, "zk-1:2181,zk-2:2181,zk-3:2181")]
+    [InlineData(3, "127.0.0.1:9000", "zk-1:9000,zk-2:9000,zk-3:9000", "zk-1:2181,zk-2:2181,zk-3:2181")]
+    [InlineData(1, "127.0.0.1:9000", null, "zk-1:2181")]
+    [InlineData(1, "127.0.0.1:9000", "zk-1:443", "zk-1:443")]
+    public void The_local_port_of_a_tunnel_does_not_reach_the_settings(int members, string tunnel, string? earlier, string expected)
+    {
+        var own = new ConnectionContext { Server = tunnel, Tls = true, TlsServerName = "zk-1" };
+
+        Assert.Equal(expected, ApplicationServers.Update(own, earlier, earlier, FirstOf(members, "")).Servers.Hosts);
+    }
+
+    [Theory]
+    [InlineData(3, "zk-1:443", null, null, "zk-1:443,zk-2:443,zk-3:443")]
+    [InlineData(1, "localhost:9000", null, null, "localhost:9000")]
+    [InlineData(1, "localhost:9000", "zk-1", "localhost:9000", "localhost:9000")]
+    public void The_published_ports_of_containers_stay(int members, string published, string? serverName, string? earlier, string expected)
+    {
+        var own = new ConnectionContext { Server = published, Tls = true, TlsServerName = serverName };
+
+        Assert.Equal(expected, ApplicationServers.Update(own, earlier, earlier, FirstOf(members, "")).Servers.Hosts);
+    }
+
     private static EnsembleStatus FirstOf(int members, string domain) => new()
     {
         Configuration = QuorumConfiguration.Parse(string.Join('\n', Enumerable.Range(1, members).Select(id => $"server.{id}=zk-{id}{domain}:2888:3888"))),
