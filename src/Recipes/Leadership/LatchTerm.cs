@@ -70,11 +70,11 @@ internal sealed class LatchTerm : LeaderTerm
     }
 
     /// <summary>
-    /// Resigns on behalf of a holder that may still be working. To the holder, the term looks lost, but no loss is logged or counted.
+    /// Resigns on behalf of a holder that may still be working. Its tokens are canceled, but no loss is logged or counted.
     /// </summary>
     public ValueTask RevokeAsync()
     {
-        if (Volatile.Read(ref _resigned) == 0)
+        if (Interlocked.Exchange(ref _resigned, 1) == 0)
             _hold.Loss.Cancel();
         return ResignAsync();
     }

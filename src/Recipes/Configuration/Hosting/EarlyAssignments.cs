@@ -11,7 +11,6 @@ internal sealed class EarlyAssignments(IConfiguration configuration)
 {
     private readonly ConcurrentDictionary<string, string?> _returned = new(StringComparer.OrdinalIgnoreCase);
     private Read? _last;
-    private Read? _beforeLast;
 
     [field: ThreadStatic]
     private static bool IsLookingUp { get; set; }
@@ -20,18 +19,17 @@ internal sealed class EarlyAssignments(IConfiguration configuration)
     public void RecordRead(string key)
     {
         if (!IsLookingUp)
-            (_beforeLast, _last) = (_last, new(key, _returned[key] = LookUp(key)));
+            _last = new(key, _returned[key] = LookUp(key));
     }
 
-    public void ForgetReads() => (_beforeLast, _last) = (null, null);
+    public void ForgetReads() => _last = null;
 
     /// <returns>Whether the value is only a default, which an earlier source now holds.</returns>
     public bool RecordAssignment(string key, string? value)
     {
-        // The default can come from another key.
-        Read? read = _last is { } last && !last.IsOf(key) && last.Value == value ? _beforeLast : _last;
+        Read? read = _last;
         ForgetReads();
-        bool followsRead = read?.IsOf(key) == true && (string.IsNullOrEmpty(read.Value) || read.Value == value);
+        bool followsRead = read?.IsOf(key) == true && (read.Value is null || read.Value == value);
 
         // The same object came from the read, however long ago. An equal string from elsewhere is an override.
         bool writesBack = _returned.TryRemove(key, out string? returned) && ReferenceEquals(returned, value);

@@ -14,8 +14,8 @@ public sealed class AssignedKeyTests : HostFixture
         ["unset variable"] = static c => c[Key] = c["Unset"] ?? c[Key],
         ["set variable"] = static c => c[Key] = c["Other"] ?? c[Key],
         ["default"] = static c => c[Key] ??= "default",
-        ["default from another key"] = static c => c[Key] ??= c["Other"],
-        ["default for an empty value"] = static c => c[Key] = string.IsNullOrEmpty(c[Key]) ? "default" : c[Key],
+        ["GetValue of an unset variable"] = static c => c[Key] = c.GetValue("Unset", c[Key]),
+        ["GetValue of a set variable"] = static c => c[Key] = c.GetValue("Other", c[Key]),
         ["section and other case"] = static c => c.GetSection("JWT")["key"] = c.GetValue(Key, "default"),
         ["two keys written back"] = static c => (c[Key], c["Jwt:Issuer"]) = (c["Unset"] ?? c[Key], c["Unset"] ?? c["Jwt:Issuer"]),
         ["equal override after other reads"] = static c => _ = (c[Key], c["Unset"], c[Key] = new string("local".AsSpan())),
@@ -61,13 +61,15 @@ public sealed class AssignedKeyTests : HostFixture
         await UntilAsync(() => Log.Problems().Any(static text => text.Contains("counts as a default", StringComparison.Ordinal)), "the instance warns");
     }
 
-    [Fact]
-    public async Task Override_stays_after_a_read_that_returned_another_value()
+    [Theory]
+    [InlineData("local")]
+    [InlineData("")]
+    public async Task Override_stays_after_a_read_that_returned_another_value(string local)
     {
         await WriteAsync("/config/Jwt/Key", "stored");
-        HostApplicationBuilder builder = WithLocalValue("local");
+        HostApplicationBuilder builder = WithLocalValue(local);
 
-        Assert.Equal("local", builder.Configuration[Key]);
+        Assert.Equal(local, builder.Configuration[Key]);
         builder.Configuration[Key] = "code";
         using IHost host = builder.Build();
 
@@ -109,7 +111,8 @@ public sealed class AssignedKeyTests : HostFixture
         await WriteAsync("/config/Jwt/Key", "");
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config", configure: static source => source.LoadImmediately = true);
 
-        Programs["default for an empty value"](builder.Configuration);
+        if (string.IsNullOrEmpty(builder.Configuration[Key]))
+            builder.Configuration[Key] = "default";
         using IHost host = builder.Build();
 
         Assert.Equal("default", builder.Configuration[Key]);
