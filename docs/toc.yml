@@ -9,6 +9,7 @@
 - name: SDK
   items:
     - href: sdk/client.md
+    - href: sdk/security.md
     - href: sdk/watches.md
     - href: sdk/guarantees.md
     - href: sdk/fenced-writes.md
@@ -65,7 +66,9 @@
     - href: server/deploying.md
     - href: server/kubernetes.md
     - href: server/kubernetes-operations.md
+    - href: server/kubernetes-passwords.md
     - href: server/ensembles.md
+    - href: server/placement.md
     - href: server/hosted.md
     - href: server/repair.md
     - href: server/security.md
@@ -95,6 +98,7 @@
   items:
     - href: internals/architecture.md
     - href: internals/sdk.md
+    - href: internals/integrations.md
     - href: internals/storage.md
     - href: internals/server-limits.md
     - href: internals/tool.md
