@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -28,6 +29,37 @@ public sealed class BacklogTests : IAsyncDisposable
         long[] tokens = [.. (await Task.WhenAll(calls).WaitAsync(Hang.Limit)).Select(static handle => handle.FencingToken)];
         Assert.Equal(tokens.Order(), tokens);
         Assert.InRange((await later).Stat.Czxid, tokens[EntryWindow.Size - 1], tokens[EntryWindow.Size]);
+    }
+
+    [Fact]
+    public async Task A_backlog_that_is_older_than_the_operation_timeout_survives_a_short_outage()
+    {
+        FakeClient client = _fixture.NewClient();
+        var time = new FakeTimeProvider();
+        var locks = new DistributedLockProvider(RecipeContext.Of(client) with { Time = time }, new());
+        using var answers = new SemaphoreSlim(0);
+        var reconnected = new TaskCompletionSource();
+        var steps = new ConcurrentQueue<string>();
+        client.Before = (step, _, token) =>
+        {
+            steps.Enqueue(step);
+            return step switch { "create" => answers.WaitAsync(token), "exists" => reconnected.Task.WaitAsync(token), _ => Task.CompletedTask };
+        };
+        Task[] calls = [.. Enumerable.Range(0, EntryWindow.Size + 10).Select(i => locks.CreateLock($"{i}").AcquireAsync().AsTask())];
+        time.Advance(client.OperationTimeout);
+        answers.Release();
+        await RecipeFixture.UntilAsync(() => steps.Count(static step => step == "create") > EntryWindow.Size, "the backlog moves");
+
+        client.ConnectionProblem = "The server is down.";
+        answers.Release();
+        await RecipeFixture.UntilAsync(() => steps.Contains("exists", StringComparer.Ordinal), "the backlog waits for a server");
+        time.Advance(client.OperationTimeout / 2);
+        client.ConnectionProblem = null;
+        reconnected.SetResult();
+        answers.Release(calls.Length);
+
+        await Task.WhenAll(calls).WaitAsync(Hang.Limit);
+        Assert.Equal(calls.Length, client.Holds);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -118,6 +119,39 @@ public sealed class RushTests : IAsyncLifetime
         await RecipeFixture.UntilAsync(() => Creates == callers, "every create is sent");
         _log.Proxy.Heal();
         Assert.NotNull((await Task.WhenAll(attempts).WaitAsync(Hang.Limit))[0]);
+    }
+
+    [Fact]
+    public async Task A_canceled_attempt_in_a_crowd_admits_the_next()
+    {
+        using var client = new FakeClient(new());
+        await client.CreateAsync("/free");
+        var steps = new ConcurrentQueue<string>();
+        TaskCompletionSource counted = new(), created = new();
+        client.Before = (step, _, token) =>
+        {
+            steps.Enqueue(step);
+            return (step == "create" ? created : counted).Task.WaitAsync(token);
+        };
+        using CancellationTokenSource crowd = new(), first = new();
+
+        // Five attempts go straight through, and the sixth starts a count. The last two share the next count, which admits one.
+        Task[] earlier = [.. Enumerable.Range(0, 6).Select(_ => AttemptAsync(crowd.Token))];
+        await RecipeFixture.UntilAsync(() => steps.Contains("children", StringComparer.Ordinal), "a count is in flight");
+        Task<IDistributedLockHandle?> admitted = AttemptAsync(first.Token), next = AttemptAsync(CancellationToken.None);
+        await crowd.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(earlier).WaitAsync(Hang.Limit));
+        counted.SetResult();
+        await RecipeFixture.UntilAsync(() => steps.Count(static step => step == "create") == 6, "one attempt is admitted");
+
+        await first.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => admitted.WaitAsync(Hang.Limit));
+        created.SetResult();
+
+        Assert.NotNull(await next.WaitAsync(Hang.Limit));
+        Assert.Empty(ClientState.Of(client).AttemptGates);
+
+        Task<IDistributedLockHandle?> AttemptAsync(CancellationToken token) => client.CreateLock("/free").TryAcquireAsync(TimeSpan.Zero, token).AsTask();
     }
 
     [Fact]
