@@ -18,7 +18,7 @@ internal sealed class Acquisition : IDisposable
     private bool _acquired;
     private bool _linked;
 
-    private Acquisition(RecipeContext context, string recipe, ZnodePath path)
+    public Acquisition(RecipeContext context, string recipe, ZnodePath path)
     {
         _context = context;
         _recipe = recipe;
@@ -30,16 +30,11 @@ internal sealed class Acquisition : IDisposable
     /// <summary>The span, or null if there is no listener.</summary>
     public Activity? Activity { get; }
 
-    /// <summary>Whether the acquisition has created a znode. Its later steps then do not wait in the <see cref="EntryWindow"/>.</summary>
-    public bool HasEntered { get; set; }
-
     /// <summary>Whether the span still needs a link to the holder's trace.</summary>
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 
     // An election reports its own failures, and recovers as a follower without acquiring anything.
     private LockDenials? Denials => _recipe == RecipeNames.Latch ? null : ClientState.Of(_context.Client).LockDenials;
-
-    public static Acquisition Begin(RecipeContext context, string recipe, ZnodePath path) => new(context, recipe, path);
 
     /// <summary>Records the identity and trace of the holder that the caller waits for.</summary>
     /// <param name="holder">The data of the holder's znode as text, or null if that znode is gone.</param>
@@ -55,23 +50,10 @@ internal sealed class Acquisition : IDisposable
             Activity?.AddLink(new(trace));
     }
 
-    /// <summary>Awaits the attempt and records its outcome. The result is null after a timeout.</summary>
-    public async ValueTask<THold?> RecordAsync<THold>(Task<THold?> attempt)
-        where THold : class
+    public void Succeeded()
     {
-        try
-        {
-            THold? hold = await attempt;
-            _acquired = hold is not null;
-            if (_acquired)
-                Denials?.Clear();
-            return hold;
-        }
-        catch (CoordinationException e)
-        {
-            Failed(e);
-            throw;
-        }
+        _acquired = true;
+        Denials?.Clear();
     }
 
     /// <summary>Shows a failure in the client's health check if the servers denied the lock.</summary>

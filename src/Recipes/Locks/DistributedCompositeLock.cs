@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
@@ -35,48 +34,16 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
 
     private static string PathOf(HoldRequest request) => request.Queue.Path.Value;
 
-    private async Task<IDistributedCompositeLockHandle?> AttemptAsync(TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        ZnodePath first = _requests[0].Queue.Path;
-        using var acquisition = Acquisition.Begin(context, RecipeNames.CompositeLock, first);
-        return await acquisition.RecordAsync(WaitLimit.RunAsync(
-            context, first, timeout, (limit, token) => GatherAsync(acquisition, limit, token), cancellationToken));
-    }
+    private Task<IDistributedCompositeLockHandle?> AttemptAsync(TimeSpan timeout, CancellationToken cancellationToken) => LockCall.RunAsync(
+        context, RecipeNames.CompositeLock, _requests[0].Queue.Path, timeout, outageTimeout: null, GatherAsync, cancellationToken);
 
-    private async Task<CompositeLockHandle?> GatherAsync(Acquisition acquisition, WaitLimit limit, CancellationToken cancellationToken)
+    private async Task<IDistributedCompositeLockHandle?> GatherAsync(LockCall call, CancellationToken cancellationToken)
     {
-        bool hasQueued = false;
-        while (true)
-        {
-            Dictionary<string, Hold> holds = new(_requests.Length, StringComparer.Ordinal);
-            bool complete = false;
-            try
-            {
-                foreach (HoldRequest request in _requests)
-                {
-                    if (await request.RunGatedAsync(acquisition, limit, position: null, hasQueued, cancellationToken) is not { } hold)
-                        return null;
-                    holds.Add(PathOf(request), hold);
-                    hasQueued = true;
-                    limit.Progressed();
-                }
-
-                // If the session was lost partway, the first locks are gone. Acquire all of them again.
-                complete = holds.Values.All(static hold => hold.IsHeld);
-                if (complete)
-                {
-                    foreach (Hold hold in holds.Values)
-                        HoldTimeLimit.Start(hold, locks[0].MaximumHoldTime);
-                    return new(context, [.. locks.Select(part => holds[PathOf(part.Request)])]);
-                }
-            }
-            finally
-            {
-                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
-                if (!complete)
-                    _ = Task.WhenAll(holds.Values.Select(static hold => hold.ReleaseAsync()));
-            }
-        }
+        if (await call.GatherAsync(_requests, position: null, cancellationToken) is not { } holds)
+            return null;
+        foreach (Hold hold in holds)
+            HoldTimeLimit.Start(hold, locks[0].MaximumHoldTime);
+        var byPath = holds.ToDictionary(static hold => hold.Queue.Path);
+        return new CompositeLockHandle(context, [.. locks.Select(part => byPath[part.Request.Queue.Path])]);
     }
 }

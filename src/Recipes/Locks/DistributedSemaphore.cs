@@ -40,7 +40,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         {
             TemporaryParentsUnder = options.TemporaryParentsOf(path),
         };
-        _leases = new(context, leases, RecipeNames.Semaphore, _identity, _policy);
+        _leases = new(context, leases, RecipeNames.Semaphore, _identity, _policy) { IsAdmitted = true };
     }
 
     public string Name { get; }
@@ -118,39 +118,28 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             ? new SemaphoreLeases(_context, leases, _maximumHoldTime)
             : null;
 
-    private async Task<Hold[]?> RunAsync(int count, TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        using var acquisition = Acquisition.Begin(_context, RecipeNames.Semaphore, _path);
-        return await acquisition.RecordAsync(WaitLimit.RunAsync(
-            _context,
-            _path,
-            timeout,
-            (limit, token) => timeout == TimeSpan.Zero
-                ? TryOnceAsync(acquisition, count, limit, token)
-                : WaitAsync(acquisition, count, limit, position, token),
-            cancellationToken));
-    }
+    private Task<Hold[]?> RunAsync(int count, TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) => LockCall.RunAsync(
+        _context, RecipeNames.Semaphore, _path, timeout, outageTimeout: null,
+        (call, token) => timeout == TimeSpan.Zero ? TryOnceAsync(call, count, token) : WaitAsync(call, count, position, token), cancellationToken);
 
-    private async Task<Hold[]?> WaitAsync(
-        Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, CancellationToken cancellationToken)
+    private async Task<Hold[]?> WaitAsync(LockCall call, int count, IProgress<int>? position, CancellationToken cancellationToken)
     {
         IProgress<int>? entryLockPosition = position is null ? null : new EntryLockPosition(position);
-        for (bool hasQueued = false; ; hasQueued = true)
+        while (true)
         {
-            (Hold? entryLock, Hold[]? leases) = await QueueAsync(acquisition, count, limit, entryLockPosition, hasQueued, cancellationToken);
+            (Hold? entryLock, Hold[]? leases) = await QueueAsync(call, count, entryLockPosition, cancellationToken);
             if (leases is not null)
                 return leases;
 
             // The timeout has elapsed, but try once without the entry lock, because its holder may have crashed while leases are free.
             if (entryLock is null)
-                return await TryOnceAsync(acquisition, count, limit, cancellationToken);
+                return await TryOnceAsync(call, count, cancellationToken);
 
             // Stop waiting for leases if the entry lock is lost, because two callers that each hold some leases could deadlock.
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, entryLock.HandleLostToken);
             try
             {
-                return await GatherAsync(acquisition, count, limit, position, either.Token);
+                return await GatherAsync(call, count, position, either.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -166,18 +155,19 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
 
     /// <summary>Waits at the entry lock until the caller holds either that lock or its leases, or the timeout elapses.</summary>
     private async Task<(Hold? EntryLock, Hold[]? Leases)> QueueAsync(
-        Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
+        LockCall call, int count, IProgress<int>? position, CancellationToken cancellationToken)
     {
         using var granted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Hold[]? leases = null;
         Hold? entryLock = null;
         var request = new HoldRequest(_context, EntryLock(count), RecipeNames.SemaphoreEntryLock, _identity, _policy)
         {
+            IsAdmitted = true,
             WhileWaiting = count < MaxCount ? TryEarlyAsync : null,
         };
         try
         {
-            entryLock = await request.RunAsync(acquisition, limit, position, hasQueued, granted.Token);
+            entryLock = await request.AcquireAsync(call, position, granted.Token);
         }
         catch (Exception) when (leases is not null)
         {
@@ -197,7 +187,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
                 while (leases is null && await LeaseAdmission.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
                 {
                     leases = await WaitLimit.RunAsync(
-                        _context, _path, TimeSpan.Zero, (now, token) => GatherAsync(acquisition, count, now, null, token), cancellationToken);
+                        _context, _path, TimeSpan.Zero, (now, token) => GatherAsync(call with { Limit = now }, count, null, token), cancellationToken);
                 }
             }
             catch (Exception e) when (e is CoordinationException || RetryRules.IsUnavailable(e))
@@ -210,43 +200,18 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         }
     }
 
-    private Task<Hold[]?> TryOnceAsync(Acquisition acquisition, int count, WaitLimit limit, CancellationToken cancellationToken) =>
-        AttemptGate.RunAsync(
-            _context.Client, _leases.Queue, count, limit,
-            () => GatherAsync(acquisition, count, limit, position: null, cancellationToken), cancellationToken);
-
-    /// <summary>Acquires the leases one at a time. If it cannot acquire all of them, it releases those that it has.</summary>
-    private async Task<Hold[]?> GatherAsync(
-        Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, CancellationToken cancellationToken)
+    private async Task<Hold[]?> TryOnceAsync(LockCall call, int count, CancellationToken cancellationToken)
     {
-        while (true)
-        {
-            List<Hold> leases = new(count);
-            bool complete = false;
-            try
-            {
-                while (leases.Count < count)
-                {
-                    // This caller has already queued at the entry lock, so an outage does not end its wait.
-                    if (await _leases.RunAsync(acquisition, limit, position, hasQueued: true, cancellationToken) is not { } lease)
-                        return null;
-                    leases.Add(lease);
-                    limit.Progressed();
-                }
-
-                // If a lease was lost partway, the caller would get fewer than it requested. Acquire all of them again.
-                complete = leases.TrueForAll(static lease => lease.IsHeld);
-                if (complete)
-                    return [.. leases];
-            }
-            finally
-            {
-                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
-                if (!complete)
-                    leases.ForEach(static lease => _ = lease.ReleaseAsync());
-            }
-        }
+        using var permit = new Permit(_leases.Queue, count, cancellationToken);
+        if (!await ClientState.Of(_context.Client).Admission.AdmitAsync(call, permit))
+            return null;
+        Hold[]? leases = await GatherAsync(call, count, position: null, cancellationToken);
+        permit.HasAcquired = leases is not null;
+        return leases;
     }
+
+    private Task<Hold[]?> GatherAsync(LockCall call, int count, IProgress<int>? position, CancellationToken cancellationToken) =>
+        call.GatherAsync(Enumerable.Repeat(_leases, count), position, cancellationToken);
 
     /// <summary>Reports the queue position at the entry lock plus one, because the caller must then also wait for a lease.</summary>
     private sealed class EntryLockPosition(IProgress<int> position) : IProgress<int>

@@ -12,15 +12,13 @@ internal sealed class ClientState
 
     public LocalQueues LocalQueues { get; } = new();
 
-    public EntryWindow EntryWindow { get; } = new();
+    public Admission Admission { get; } = new();
 
     public LockDenials LockDenials { get; } = new();
 
     public Dictionary<ZnodePath, UpdateQueue> UpdateQueues { get; } = [];
 
     public Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission> LeaseAdmissions { get; } = [];
-
-    public Dictionary<AttemptGate.Key, AttemptGate> AttemptGates { get; } = [];
 
     public ConcurrentDictionary<ZnodePath, object> KeptPaths { get; } = new();
 

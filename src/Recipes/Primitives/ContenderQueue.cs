@@ -50,7 +50,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// </summary>
     /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
     /// <returns>The contender, and the queue if it could be read.</returns>
-    public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, WaitLimit limit, CancellationToken cancellationToken)
+    public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, LockCall call, CancellationToken cancellationToken)
     {
         LocalWaiter? waiter = rules.Places == 1 ? ClientState.Of(context.Client).LocalQueues.Enter(Path, Kind) : null;
         Contender? contender = null;
@@ -81,7 +81,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 
             if (sequence > ContenderName.SequenceWarning)
                 context.Logger.SequenceRunsOut(Path, sequence);
-            limit.QueuedAs(waiter);
+            call.QueuedAs(waiter);
             waiter?.Join(contender);
             return new(contender, znode.Siblings is { } siblings ? Observer.Read(siblings, contender, Observer.NewReader()) : null);
         }

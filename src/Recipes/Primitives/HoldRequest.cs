@@ -22,41 +22,23 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>Replaces a longer <c>OperationTimeout</c> as the time that an attempt with a timeout waits for a server.</summary>
     public TimeSpan? OutageTimeout { get; init; }
 
-    /// <summary>Runs the attempt and records its metrics and trace span.</summary>
+    /// <summary>Whether the attempt is a step of a semaphore, which is admitted once for all its leases.</summary>
+    public bool IsAdmitted { get; init; }
+
+    /// <summary>Runs a call that has this attempt as its only step.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
     /// <returns>The hold, or null after the timeout.</returns>
-    public async Task<Hold?> RunAsync(TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        using var acquisition = Acquisition.Begin(context, recipe, Queue.Path);
-        return await acquisition.RecordAsync(WaitLimit.RunAsync(
-            context,
-            Queue.Path,
-            timeout,
-            OutageTimeout,
-            (limit, token) => RunGatedAsync(acquisition, limit, position, hasQueued: false, token),
-            cancellationToken));
-    }
+    public Task<Hold?> RunAsync(TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) => LockCall.RunAsync(
+        context, recipe, Queue.Path, timeout, OutageTimeout, (call, token) => AcquireAsync(call, position, token), cancellationToken);
 
-    /// <summary>Runs the attempt, through the client's <see cref="AttemptGate"/> if it can no longer wait.</summary>
-    public Task<Hold?> RunGatedAsync(
-        Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
+    /// <summary>Admits the call, enters the queue and waits. Returns null after the call's timeout.</summary>
+    public async Task<Hold?> AcquireAsync(LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
-        return limit.HasElapsed ? AttemptGate.RunAsync(context.Client, Queue, 1, limit, AttemptAsync, cancellationToken) : AttemptAsync();
-
-        Task<Hold?> AttemptAsync() => RunAsync(acquisition, limit, position, hasQueued, cancellationToken);
-    }
-
-    /// <summary>Runs the attempt as one step of a larger acquisition.</summary>
-    /// <param name="acquisition">The metrics and span of the whole acquisition.</param>
-    /// <param name="limit">The timeout of the whole acquisition.</param>
-    /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
-    /// <param name="hasQueued">Whether the caller has already queued for this acquisition, so that an outage does not end its wait.</param>
-    /// <returns>The hold, or null after the timeout.</returns>
-    public async Task<Hold?> RunAsync(
-        Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
-    {
+        Admission admission = ClientState.Of(context.Client).Admission;
+        using var permit = new Permit(Queue, Count: 1, cancellationToken);
+        if (!IsAdmitted && !await admission.AdmitAsync(call, permit))
+            return null;
         LockScope.WarnIfHeld(context, Queue);
 
         // A reservation, unlike HoldSession, sends no heartbeats that a quorum must confirm. A waiter owns nothing yet, so it needs none.
@@ -65,55 +47,47 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         while (true)
         {
             QueueArrival arrival;
-            CancellationToken elapsed = limit.HasElapsed || acquisition.HasEntered ? CancellationToken.None : limit.Elapsed;
             try
             {
-                arrival = await EnterAsync(acquisition, limit, elapsed, cancellationToken);
-                failures = 0;
-                hasQueued = acquisition.HasEntered = true;
-                Entered?.Invoke();
-            }
-            catch (OperationCanceledException) when (elapsed.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
-            {
-                // The timeout elapsed in the backlog, so the caller is now one that cannot wait.
-                return await RunGatedAsync(acquisition, limit, position, hasQueued, cancellationToken);
+                using EntryWindow.Slot? slot = await admission.TakeSlotAsync(call, permit);
+                if (slot is null)
+                    return null;
+                Task<QueueArrival> entering = Queue.EnterAsync(identity.Data(call.Span.Activity), call, cancellationToken);
+                slot.Sent();
+                arrival = await entering;
             }
             catch (SessionLostException) when (++failures < MaxConsecutiveEntries)
             {
                 await Task.Delay(ShortestDelay * (1 << failures), context.Time, cancellationToken);
                 continue;
             }
-            catch (Exception e) when (hasQueued && !limit.HasElapsed && (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e)))
+            catch (Exception e) when (call.HasEntered && !call.Limit.HasElapsed && (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e)))
             {
                 // If an outage outlasts the session, the waiter loses its queue position but keeps waiting.
-                acquisition.Failed(e);
+                call.Span.Failed(e);
                 context.Logger.WaitInterrupted(Queue.Path, e);
-                await limit.PauseAsync(e, context.Time, cancellationToken);
+                await call.Limit.PauseAsync(e, context.Time, cancellationToken);
                 continue;
             }
 
-            (Hold? hold, bool hasTimedOut) = await WaitAsync(arrival, reservation, acquisition, limit, position, cancellationToken);
+            failures = 0;
+            call.HasEntered = true;
+            Entered?.Invoke();
+            (Hold? hold, bool hasTimedOut) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
             if (hold is not null || hasTimedOut)
+            {
+                permit.HasAcquired = hold is not null;
                 return hold;
+            }
 
             context.Logger.Reentering(arrival.Contender.Path);
             await Task.Delay(ShortestDelay, context.Time, cancellationToken);
         }
     }
 
-    private Task<QueueArrival> EnterAsync(Acquisition acquisition, WaitLimit limit, CancellationToken elapsed, CancellationToken cancellationToken)
-    {
-        return acquisition.HasEntered
-            ? CreateAsync()
-            : ClientState.Of(context.Client).EntryWindow.RunAsync(context, Queue.Path, CreateAsync, elapsed, cancellationToken);
-
-        Task<QueueArrival> CreateAsync() => Queue.EnterAsync(identity.Data(acquisition.Activity), limit, cancellationToken);
-    }
-
     /// <summary>Waits until the contender holds, times out or is gone. Unless it holds, its znode is deleted.</summary>
     private async ValueTask<(Hold? Hold, bool HasTimedOut)> WaitAsync(
-        QueueArrival arrival, ISessionReservation reservation, Acquisition acquisition, WaitLimit limit, IProgress<int>? position,
-        CancellationToken cancellationToken)
+        QueueArrival arrival, ISessionReservation reservation, LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
         Contender contender = arrival.Contender;
         Hold? hold = null;
@@ -121,14 +95,14 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         try
         {
             WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
-                ? Queue.WaitUntilFirstAsync(arrival, limit, acquisition, cancellationToken)
-                : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
+                ? Queue.WaitUntilFirstAsync(arrival, call.Limit, call.Span, cancellationToken)
+                : WaitWithSideWorkAsync(arrival, call, position, cancellationToken));
             while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
             {
                 // A quorum must confirm that the session is alive before the lock is granted. That can take long during an outage, so
                 // check afterward that the contender's znode still exists.
-                await ConfirmAsync(reservation, limit, cancellationToken);
-                outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), limit, acquisition, cancellationToken);
+                await ConfirmAsync(reservation, call.Limit, cancellationToken);
+                outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), call.Limit, call.Span, cancellationToken);
             }
 
             // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
@@ -160,7 +134,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     }
 
     private async Task<WaitOutcome> WaitWithSideWorkAsync(
-        QueueArrival arrival, WaitLimit limit, Acquisition acquisition, IProgress<int>? position, CancellationToken cancellationToken)
+        QueueArrival arrival, LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task following = Task.WhenAll(
@@ -168,7 +142,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             WhileWaiting?.Invoke(arrival.Contender, stop.Token) ?? Task.CompletedTask);
         try
         {
-            return await Queue.WaitUntilFirstAsync(arrival, limit, acquisition, cancellationToken);
+            return await Queue.WaitUntilFirstAsync(arrival, call.Limit, call.Span, cancellationToken);
         }
         finally
         {

@@ -16,33 +16,26 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>The longest timer interval. Timers accept at most 49 days, so a longer timeout is measured in several steps.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromDays(30);
 
-    /// <summary>The most that <see cref="LocalQueue.GrantsOvertime"/> adds to a timeout. It never adds more than half.</summary>
-    private static readonly TimeSpan Overtime = TimeSpan.FromMilliseconds(250);
-
-    private static readonly WaitLimit Unlimited = new();
-
     private readonly Lock _gate = new();
-    private readonly RecipeContext? _context;
+    private readonly RecipeContext _context;
     private readonly TimeSpan _timeout;
     private readonly TimeSpan? _outageTimeout;
+    private readonly CancellationToken _canceled;
     private readonly long _began;
     private readonly CancellationTokenSource? _elapsed;
     private readonly CancellationTokenSource? _requests;
     private readonly ITimer? _timer;
     private Exception? _lastFailure;
     private string? _starvation;
-    private volatile LocalWaiter? _waiter;
     private bool _isDisposed;
 
-    private WaitLimit()
+    /// <summary>Starts a timeout that is zero, positive or infinite. <c>outageTimeout</c> replaces a longer <c>OperationTimeout</c>.</summary>
+    public WaitLimit(RecipeContext context, TimeSpan timeout, TimeSpan? outageTimeout, CancellationToken cancellationToken)
     {
-    }
+        (_context, _timeout, _outageTimeout, _canceled) = (context, timeout, outageTimeout, cancellationToken);
+        if (timeout == Timeout.InfiniteTimeSpan)
+            return;
 
-    private WaitLimit(RecipeContext context, TimeSpan timeout, TimeSpan? outageTimeout, CancellationToken cancellationToken)
-    {
-        _context = context;
-        _timeout = timeout;
-        _outageTimeout = outageTimeout;
         _began = context.Time.GetTimestamp();
         _elapsed = new();
         _requests = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -56,69 +49,52 @@ internal sealed class WaitLimit : IDisposable
 
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
 
-    /// <summary>Whether many of the client's callers wait in the queue that this caller joined last.</summary>
-    public bool IsInCrowd => _waiter is { Queue.IsCrowded: true };
+    /// <summary>The token for requests. It is canceled with the caller's token, or when no server has responded in time.</summary>
+    public CancellationToken Requests => _requests?.Token ?? _canceled;
+
+    /// <summary>Receives the timeout and the elapsed time when the timeout is due. Returns how long to postpone it, or null.</summary>
+    public Func<TimeSpan, TimeSpan, TimeSpan?>? Overtime { get; set; }
 
     // Fall back to the default, because a mocked client returns zero.
     private TimeSpan ClientTimeout =>
-        _context!.Client.OperationTimeout is { Ticks: > 0 } timeout ? timeout : new CoordinationOptions().OperationTimeout;
+        _context.Client.OperationTimeout is { Ticks: > 0 } timeout ? timeout : new CoordinationOptions().OperationTimeout;
 
     private TimeSpan OperationTimeout => _outageTimeout is { } limit && limit < ClientTimeout ? limit : ClientTimeout;
 
-    /// <summary>
-    /// Runs a call that may have to wait for other clients. <c>work</c> must use the token that it receives for its requests, and the
-    /// <see cref="WaitLimit"/> for its waits. The timeout is zero, positive or infinite, and the path is used only in messages.
-    /// </summary>
-    /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
-    public static Task<T> RunAsync<T>(
-        RecipeContext context,
-        ZnodePath path,
-        TimeSpan timeout,
-        Func<WaitLimit, CancellationToken, Task<T>> work,
-        CancellationToken cancellationToken) => RunAsync(context, path, timeout, outageTimeout: null, work, cancellationToken);
-
-    /// <summary>Runs a call for which <c>outageTimeout</c> replaces a longer <c>OperationTimeout</c>.</summary>
+    /// <summary>Runs work that uses the token that it receives for its requests, and the limit for its waits.</summary>
     public static async Task<T> RunAsync<T>(
-        RecipeContext context,
-        ZnodePath path,
-        TimeSpan timeout,
-        TimeSpan? outageTimeout,
-        Func<WaitLimit, CancellationToken, Task<T>> work,
-        CancellationToken cancellationToken)
+        RecipeContext context, ZnodePath path, TimeSpan timeout, Func<WaitLimit, CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using WaitLimit? own = timeout == Timeout.InfiniteTimeSpan ? null : new(context, timeout, outageTimeout, cancellationToken);
-        CancellationToken requests = own?._requests!.Token ?? cancellationToken;
+        using var limit = new WaitLimit(context, timeout, outageTimeout: null, cancellationToken);
         try
         {
-            return await work(own ?? Unlimited, requests);
+            return await work(limit, limit.Requests);
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (limit.Requests.IsCancellationRequested)
         {
-            if (context.Client.ConnectionProblem is not { Length: > 0 } problem)
-                throw new OperationCanceledException(cancellationToken);
-            throw new OperationCanceledException(
-                $"The wait for {path} was canceled while no server was reachable.",
-                new ConnectionUnavailableException($"The client is not connected. {problem}", path),
-                cancellationToken);
-        }
-        catch (OperationCanceledException) when (requests.IsCancellationRequested)
-        {
-            string cause = (context.Client.ConnectionProblem, own!._starvation) switch
-            {
-                ({ Length: > 0 } problem, _) => $"because no server responded in time. {problem}",
-                (_, { } starvation) => $"in time. {starvation}",
-                _ => "because no server responded in time. The connection is open, but the server is not completing requests.",
-            };
-            throw new ConnectionUnavailableException($"Cannot determine the state of {path} {cause}", path, own._lastFailure);
+            throw limit.Explain(path);
         }
     }
 
-    /// <summary>Names the caller's entry in a <see cref="LocalQueue"/>, which is asked for overtime when the timeout elapses.</summary>
-    public void QueuedAs(LocalWaiter? waiter)
+    /// <summary>Returns the exception that tells the caller why <see cref="Requests"/> was canceled.</summary>
+    public Exception Explain(ZnodePath path)
     {
-        if (_timer is not null && waiter is not null)
-            _waiter = waiter;
+        if (_canceled.IsCancellationRequested)
+        {
+            if (_context.Client.ConnectionProblem is not { Length: > 0 } problem)
+                return new OperationCanceledException(_canceled);
+            var outage = new ConnectionUnavailableException($"The client is not connected. {problem}", path);
+            return new OperationCanceledException($"The wait for {path} was canceled while no server was reachable.", outage, _canceled);
+        }
+
+        string cause = (_context.Client.ConnectionProblem, _starvation) switch
+        {
+            ({ Length: > 0 } problem, _) => $"because no server responded in time. {problem}",
+            (_, { } starvation) => $"in time. {starvation}",
+            _ => "because no server responded in time. The connection is open, but the server is not completing requests.",
+        };
+        return new ConnectionUnavailableException($"Cannot determine the state of {path} {cause}", path, _lastFailure);
     }
 
     /// <summary>Waits for another client, at most until the timeout elapses.</summary>
@@ -150,8 +126,7 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>Pauses before a retry. If the call later runs out of time, the failure is reported as the inner exception.</summary>
     public async Task PauseAsync(Exception failure, TimeProvider time, CancellationToken cancellationToken)
     {
-        if (_timer is not null)
-            _lastFailure = failure;
+        _lastFailure = failure;
         TimeSpan delay = RetryRules.IsWriteRejection(failure) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay;
         if (HasElapsed)
             await Task.Delay(delay, time, cancellationToken);
@@ -195,22 +170,16 @@ internal sealed class WaitLimit : IDisposable
                 return;
             if (HasElapsed)
             {
-                _starvation = PoolStarvation.Describe(_context!.Time);
+                _starvation = PoolStarvation.Describe(_context.Time);
                 _ = _requests!.CancelAsync();
                 return;
             }
 
-            TimeSpan elapsed = _context!.Time.GetElapsedTime(_began);
-            if (elapsed < _timeout)
+            TimeSpan elapsed = _context.Time.GetElapsedTime(_began);
+            TimeSpan? remaining = elapsed < _timeout ? _timeout - elapsed : Overtime?.Invoke(_timeout, elapsed);
+            if (remaining is { } due)
             {
-                Arm(_timeout - elapsed);
-                return;
-            }
-
-            TimeSpan overtime = (_timeout < 2 * Overtime ? _timeout / 2 : Overtime) - (elapsed - _timeout);
-            if (_waiter is { } waiter && waiter.Queue.GrantsOvertime(waiter, canStay: overtime > TimeSpan.Zero))
-            {
-                Arm(overtime);
+                Arm(due);
                 return;
             }
 

@@ -72,7 +72,7 @@ public sealed class BacklogTests : IAsyncDisposable
         RecipeContext context = RecipeContext.Of(client) with { Time = time };
         var window = new EntryWindow();
         var answer = new TaskCompletionSource<bool>();
-        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => window.RunAsync(context, ZnodePath.Root, () => answer.Task, default, default))];
+        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => EnterAsync())];
         client.ConnectionProblem = isOutage ? "The server is down." : null;
         client.Before = static (_, _, token) => new TaskCompletionSource().Task.WaitAsync(token);
 
@@ -82,5 +82,12 @@ public sealed class BacklogTests : IAsyncDisposable
         await Task.WhenAny(Task.WhenAll(calls)).WaitAsync(Hang.Limit);
         Assert.Equal(isOutage ? EntryWindow.Size : Callers, calls.Count(static call => call.IsCompletedSuccessfully));
         Assert.All(calls.Where(static call => call.IsFaulted), static call => Assert.IsType<ConnectionUnavailableException>(call.Exception!.InnerException));
+
+        async Task EnterAsync()
+        {
+            using EntryWindow.Slot? slot = await window.TakeAsync(context, ZnodePath.Root, default, default);
+            slot!.Sent();
+            await answer.Task;
+        }
     }
 }

@@ -8,19 +8,12 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
 {
-    // A rush is a queue that callers keep joining although this many have timed out during one wait.
-    private const int RushTimeouts = 16;
-    private const int OvertimeWaiters = 5;
-
     private readonly Lock _gate = new();
     private readonly LinkedList<LocalWaiter> _waiters = new();
     private SharedListing? _listing;
     private TaskCompletionSource? _listed;
     private Task<int?>? _check;
     private int _listings;
-    private long _timeouts;
-    private int _inOvertime;
-    private bool _isGroupFull;
     private long _clock;
     private volatile int _users;
     private volatile string? _first;
@@ -53,14 +46,13 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
         }
     }
 
-    /// <summary>Whether the queue is long enough for many of its waiters to time out together.</summary>
-    public bool IsCrowded => Users >= RushTimeouts;
-
     /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
     public bool IsShared => Users > 1;
 
     /// <summary>The name of the contender that was last seen at the front. It is used only for traces.</summary>
     public string? First { get => _first; set => _first = value; }
+
+    private RushPlan Rush => field ??= new(_waiters);
 
     /// <summary>Adds a waiter whose znode exists, and returns its <see cref="LocalWaiter.JoinedAt"/>.</summary>
     public long Add(LinkedListNode<LocalWaiter> node, long czxid)
@@ -75,7 +67,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
                 _waiters.AddFirst(node);
             else
                 _waiters.AddAfter(before, node);
-            node.Value.EarlierTimeouts = _timeouts;
+            Rush.Joined(node.Value);
             return ++_clock;
         }
     }
@@ -90,8 +82,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             {
                 next = node.Previous is null ? node.Next?.Value : null;
                 _waiters.Remove(node);
-                if (node.Value.IsInOvertime && --_inOvertime <= 1)
-                    _isGroupFull = false;
+                Rush.Left(node.Value);
                 if (!node.Value.MayDowngrade)
                     _listing?.NeverDowngrades(node.Value.Contender!);
             }
@@ -101,29 +92,11 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
         return next;
     }
 
-    /// <summary>Decides whether a waiter whose timeout has elapsed stays a little longer, and otherwise records its timeout.</summary>
-    /// <remarks>
-    /// In a rush, the front of the queue consists of waiters that are timing out. Each would leave before the deletes of those ahead of it
-    /// are committed, so none would get the lock even though it is free. The first few waiters therefore outlast those deletes. They
-    /// are chosen in groups, because a handover between neighbors of one client takes only one round trip.
-    /// </remarks>
-    public bool GrantsOvertime(LocalWaiter waiter, bool canStay)
+    /// <inheritdoc cref="RushPlan.RequestOvertime"/>
+    public TimeSpan? RequestOvertime(LocalWaiter waiter, TimeSpan timeout, TimeSpan elapsed)
     {
         lock (_gate)
-        {
-            bool isRush = _waiters.Last?.Value.EarlierTimeouts - waiter.EarlierTimeouts >= RushTimeouts;
-            if (canStay && waiter.IsInOvertime)
-                return true;
-            if (canStay && isRush && !_isGroupFull && IsNearFront(waiter))
-            {
-                _isGroupFull = ++_inOvertime == OvertimeWaiters;
-                return waiter.IsInOvertime = true;
-            }
-
-            waiter.HasTimedOut = true;
-            _timeouts++;
-            return false;
-        }
+            return Rush.RequestOvertime(waiter, timeout, elapsed);
     }
 
     /// <summary>Returns the readers' check that is in flight. If there is none, the given check takes that role.</summary>
@@ -208,6 +181,4 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             _listed = null;
         }
     }
-
-    private bool IsNearFront(LocalWaiter waiter) => _waiters.Where(static other => !other.HasTimedOut).Take(OvertimeWaiters).Contains(waiter);
 }

@@ -58,6 +58,8 @@ internal sealed class LocalWaiter
         JoinedAt = Queue.Add(_node, contender.Czxid);
     }
 
+    public TimeSpan? RequestOvertime(TimeSpan timeout, TimeSpan elapsed) => Queue.RequestOvertime(this, timeout, elapsed);
+
     /// <summary>Asks the server whether the contender's znode exists. Callers share a read that is in flight.</summary>
     public Task<bool> ExistsAsync(ICoordinationClient client)
     {

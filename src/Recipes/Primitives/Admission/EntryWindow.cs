@@ -22,29 +22,34 @@ internal sealed class EntryWindow
     /// <summary>When a waiting caller last found the client connected. <see cref="_first"/> guards it.</summary>
     private long _connectedAt;
 
-    /// <summary>Calls <paramref name="enter"/> in the caller's turn. Both tokens end only the wait for that turn.</summary>
+    /// <summary>Waits for the caller's turn, or returns null if <paramref name="elapsed"/> is canceled first.</summary>
     /// <exception cref="ConnectionUnavailableException">The client was disconnected for the operation timeout.</exception>
-    public async Task<T> RunAsync<T>(
-        RecipeContext context, ZnodePath path, Func<Task<T>> enter, CancellationToken elapsed, CancellationToken cancellationToken)
+    public async ValueTask<Slot?> TakeAsync(RecipeContext context, ZnodePath path, CancellationToken elapsed, CancellationToken cancellationToken)
     {
         if (TryTakeSlot())
-            return await UseSlotAsync(enter);
+            return new() { Slots = _slots };
 
         long began = context.Time.GetTimestamp();
-        Task<T> entering;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(elapsed, cancellationToken);
-        await _first.WaitAsync(either.Token);
+        var slot = new Slot();
         try
         {
-            await TakeSlotAsync(context, path, began, either.Token);
-            entering = UseSlotAsync(enter);
+            await _first.WaitAsync(either.Token);
+            slot.First = _first;
+            await _slots.WaitAsync(either.Token);
+            slot.Slots = _slots;
+            if (context.Client.ConnectionProblem is not null)
+                await WaitForServerAsync(context, path, Math.Max(began, _connectedAt), either.Token);
+            _connectedAt = context.Time.GetTimestamp();
+            return slot;
         }
-        finally
+        catch (Exception e)
         {
-            _first.Release();
+            slot.Dispose();
+            if (e is OperationCanceledException && elapsed.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+                return null;
+            throw;
         }
-
-        return await entering;
     }
 
     /// <summary>Waits out an outage for the rest of the call's operation timeout, so that the waiting callers do not time out in turn.</summary>
@@ -64,33 +69,26 @@ internal sealed class EntryWindow
         }
     }
 
-    private async Task<T> UseSlotAsync<T>(Func<Task<T>> enter)
-    {
-        try
-        {
-            return await enter();
-        }
-        finally
-        {
-            _slots.Release();
-        }
-    }
-
     private bool TryTakeSlot() => _first.CurrentCount == 1 && _slots.Wait(0, CancellationToken.None);
 
-    private async Task TakeSlotAsync(RecipeContext context, ZnodePath path, long began, CancellationToken cancellationToken)
+    /// <summary>The semaphores that one caller has taken. Dispose it once, when the caller's create has ended.</summary>
+    internal sealed class Slot : IDisposable
     {
-        await _slots.WaitAsync(cancellationToken);
-        try
+        public SemaphoreSlim? First { get; set; }
+
+        public SemaphoreSlim? Slots { get; set; }
+
+        /// <summary>Lets the next caller proceed, because this caller's request is queued in the session.</summary>
+        public void Sent()
         {
-            if (context.Client.ConnectionProblem is not null)
-                await WaitForServerAsync(context, path, Math.Max(began, _connectedAt), cancellationToken);
-            _connectedAt = context.Time.GetTimestamp();
+            First?.Release();
+            First = null;
         }
-        catch (Exception)
+
+        public void Dispose()
         {
-            _slots.Release();
-            throw;
+            Slots?.Release();
+            Sent();
         }
     }
 }

@@ -1,0 +1,79 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>The state of one call that acquires ownership. The steps of a semaphore or a composite lock share it.</summary>
+internal sealed record LockCall(RecipeContext Context, WaitLimit Limit, Acquisition Span)
+{
+    /// <summary>Whether the call has created a znode. It then skips the <see cref="EntryWindow"/>, and keeps waiting in an outage.</summary>
+    public bool HasEntered { get; set; }
+
+    /// <summary>The queue that the call joined last.</summary>
+    public LocalQueue? Queue { get; private set; }
+
+    /// <summary>Starts a call's timeout and span, and records the outcome of its steps. They return null after the timeout.</summary>
+    public static async Task<T?> RunAsync<T>(
+        RecipeContext context, string recipe, ZnodePath path, TimeSpan timeout, TimeSpan? outageTimeout,
+        Func<LockCall, CancellationToken, Task<T?>> steps, CancellationToken cancellationToken)
+        where T : class
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using var span = new Acquisition(context, recipe, path);
+        using var limit = new WaitLimit(context, timeout, outageTimeout, cancellationToken);
+        try
+        {
+            T? result = await steps(new(context, limit, span), limit.Requests);
+            if (result is not null)
+                span.Succeeded();
+            return result;
+        }
+        catch (OperationCanceledException) when (limit.Requests.IsCancellationRequested)
+        {
+            throw limit.Explain(path);
+        }
+        catch (CoordinationException e)
+        {
+            span.Failed(e);
+            throw;
+        }
+    }
+
+    /// <summary>Acquires several locks or leases, one at a time. If it cannot acquire all of them, it releases those that it has.</summary>
+    public async Task<Hold[]?> GatherAsync(IEnumerable<HoldRequest> requests, IProgress<int>? position, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            List<Hold> holds = [];
+            bool complete = false;
+            try
+            {
+                foreach (HoldRequest request in requests)
+                {
+                    if (await request.AcquireAsync(this, position, cancellationToken) is not { } hold)
+                        return null;
+                    holds.Add(hold);
+                    Limit.Progressed();
+                }
+
+                // If one was lost partway, the caller would get fewer than it requested. Acquire all of them again.
+                complete = holds.TrueForAll(static hold => hold.IsHeld);
+                if (complete)
+                    return [.. holds];
+            }
+            finally
+            {
+                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
+                if (!complete)
+                    holds.ForEach(static hold => _ = hold.ReleaseAsync());
+            }
+        }
+    }
+
+    /// <summary>Records the call's entry in a local queue, which is asked for overtime when the timeout elapses.</summary>
+    public void QueuedAs(LocalWaiter? waiter)
+    {
+        if (waiter is not null)
+            (Queue, Limit.Overtime) = (waiter.Queue, waiter.RequestOvertime);
+    }
+}
