@@ -2,7 +2,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Provides overloads that take a cancellation token without a timeout. Each uses the default timeout: a method whose name starts with
-/// <c>Try</c> does not wait, and the others wait indefinitely.
+/// <c>Try</c> does not wait, and the others wait indefinitely. To wait for a lock in a request, pass a timeout as well.
 /// </summary>
 /// <remarks>
 /// They are extension methods so that a call such as <c>AcquireAsync(default)</c> is not ambiguous, and so that a test double does not have

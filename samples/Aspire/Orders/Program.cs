@@ -16,14 +16,21 @@ app.MapGet("/orders/{product}", async (string product, Inventory.InventoryClient
 });
 
 // Orders for one product run one at a time across all replicas. The trace of an order shows its wait for the lock.
-app.MapPost("/orders/{product}", (string product, IDistributedLockProvider locks, Inventory.InventoryClient inventory, CancellationToken aborted) =>
-    locks.RunAsync(
-        $"products/{product}",
-        async cancellationToken =>
-        {
-            CountReply stock = await inventory.CountAsync(new() { Product = product }, cancellationToken: cancellationToken);
-            return new { Product = product, Accepted = stock.Available > 0 };
-        },
-        aborted));
+app.MapPost("/orders/{product}", async (string product, IDistributedLockProvider locks, Inventory.InventoryClient inventory, CancellationToken aborted) =>
+{
+    try
+    {
+        CountReply stock = await locks.RunAsync(
+            $"products/{product}",
+            TimeSpan.FromSeconds(5),
+            async cancellationToken => await inventory.CountAsync(new() { Product = product }, cancellationToken: cancellationToken),
+            aborted);
+        return Results.Ok(new { Product = product, Accepted = stock.Available > 0 });
+    }
+    catch (LockTimeoutException)
+    {
+        return Results.Conflict();
+    }
+});
 app.MapHealthChecks("/health");
 await app.RunAsync();

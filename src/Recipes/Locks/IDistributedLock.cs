@@ -31,7 +31,10 @@ public interface IDistributedLock
     ValueTask<IDistributedLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default);
 
     /// <summary>Acquires the lock. If the call does not return a handle, its znode is deleted.</summary>
-    /// <remarks>Prefer <c>RunAsync</c> on <see cref="IDistributedLockProvider"/>, which cancels your work if the lock is lost.</remarks>
+    /// <remarks>
+    /// Prefer <c>RunAsync</c> on <see cref="IDistributedLockProvider"/>, which cancels your work if the lock is lost. In a request, pass a
+    /// timeout. If thousands of callers limit their wait only with a token, they can all be canceled before any of them gets the lock.
+    /// </remarks>
     /// <param name="timeout">The maximum time to wait, or <see langword="null"/> to wait indefinitely.</param>
     /// <param name="cancellationToken">A token to cancel the wait.</param>
     /// <returns>The lock handle. Dispose it to release the lock.</returns>

@@ -8,7 +8,9 @@ namespace Coordination.Recipes;
 /// <summary>Provides extension methods that run work while a lock is held.</summary>
 public static class LockRunExtensions
 {
-    /// <summary>Acquires a lock, runs the work and releases the lock. It waits for the lock indefinitely.</summary>
+    /// <summary>
+    /// Acquires a lock, runs the work and releases the lock. It waits indefinitely, so in a request, use an overload with a timeout.
+    /// </summary>
     /// <remarks>
     /// The work's exceptions reach the caller, so an exception's type does not show whether the work ran. To retry safely, set a flag when
     /// the work begins, and retry only while it is unset.
