@@ -19,10 +19,11 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private TimeSpan? _checkAt;
     private ServingSearch? _search;
     private TimeSpan? _searchAt;
+    private HangCheck? _hang;
     private bool _needsAddresses;
 
     /// <summary>When to call <see cref="Poll"/>, or null if the client is not waiting for the server.</summary>
-    public TimeSpan? DueAt => _checkAt is { } check ? Durations.Min(check, _searchAt) : _searchAt;
+    public TimeSpan? DueAt => Earlier(Earlier(_checkAt, _searchAt), _hang?.DueAt);
 
     /// <summary>When the connection last made progress.</summary>
     public TimeSpan ProgressAt { get; private set; }
@@ -30,9 +31,9 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     /// <summary>Whether the client knows another address than that of the connection.</summary>
     public bool HasAlternatives => _hasSeveralAddresses || addresses.Servers.Count > 1;
 
-    public bool IsProbing => _check is not null || _search is not null;
+    public bool IsProbing => _check is not null || _search is not null || _hang is { HasStarted: true };
 
-    public IEnumerable<Probe> Probes => (_check?.Probes ?? []).Concat(_search?.Probes ?? []);
+    public IEnumerable<Probe> Probes => (_check?.Probes ?? []).Concat(_search?.Probes ?? []).Concat(_hang?.Probes ?? []);
 
     private bool IsConnecting => _connection?.Stage is ConnectionStage.Connecting or ConnectionStage.Securing or ConnectionStage.Handshaking;
 
@@ -83,6 +84,8 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
             return Leave(serving, $"{problem}, and a new connection reaches a serving member", now);
         }
 
+        if (now >= _hang?.DueAt && PollHang(now) is { } other)
+            return Leave(other, "the server hangs, and another member serves", now);
         return null;
     }
 
@@ -93,6 +96,8 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
         _needsAddresses = false;
         return wasNeeded;
     }
+
+    private static TimeSpan? Earlier(TimeSpan? left, TimeSpan? right) => left is { } time ? Durations.Min(time, right) : right;
 
     private void Follow(IWatchedConnection? connection, bool lacksQuorum, TimeSpan now)
     {
@@ -112,6 +117,19 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
             StopSearch();
         StopCheck();
         (_progress, ProgressAt, _lacksQuorum) = (connection?.Progress ?? 0, now, lacksQuorum);
+        _hang = CreateHangCheck(now);
+    }
+
+    private HangCheck? CreateHangCheck(TimeSpan now)
+    {
+        bool isResuming = _connection is { Stage: ConnectionStage.Handshaking } && session.State == SessionState.Suspended;
+        if (!isResuming || !HasAlternatives || !_lastHeartbeat.AnswersProbes)
+            return null;
+
+        // A busy event loop looks like a hung one, and another TLS handshake would add to the load. So the member gets as long as the session
+        // can afford: half of the time until its deadline.
+        TimeSpan limit = (session.Deadline.LostAt - now) / 2;
+        return new(Own, addresses, limit > FirstConnectLimit ? limit : FirstConnectLimit, now);
     }
 
     private Candidate? PollCheck(TimeSpan now)
@@ -131,6 +149,15 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
         _search ??= new(Own, _lacksQuorum, addresses, Limit, now);
         _searchAt = now + Probe.PollInterval;
         return _search.Poll(now);
+    }
+
+    private Candidate? PollHang(TimeSpan now)
+    {
+        _needsAddresses |= !_hang!.HasStarted;
+        Candidate? serving = _hang.Poll(now);
+        if (_hang.IsRefuted)
+            _hang = null;
+        return serving;
     }
 
     private (Candidate To, string Reason) Leave(Candidate to, string reason, TimeSpan now)

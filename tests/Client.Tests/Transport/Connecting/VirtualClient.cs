@@ -36,6 +36,8 @@ internal sealed class VirtualClient
     /// <summary>How often the plan has dropped an established connection.</summary>
     public int Departures { get; private set; }
 
+    public int FailedAttempts { get; private set; }
+
     public int ProbeCount { get; private set; }
 
     /// <summary>Makes the current connection deliver nothing until then.</summary>
@@ -127,7 +129,11 @@ internal sealed class VirtualClient
     private void Receive(Link link, bool isServed, TimeSpan now)
     {
         if (isServed)
+        {
             (LongestWait, _servedAt) = (LongestWait, now);
+            _session.Deadline.ConfirmedByQuorum(now);
+        }
+
         link.Heartbeat = link.Member.Heartbeat;
         link.Progress++;
         link.NextAt = now + (isServed ? link.Member.RoundTrip : link.Heartbeat.Timeout / 6);
@@ -155,12 +161,14 @@ internal sealed class VirtualClient
             probe.Result = !member.Heartbeat.AnswersProbes ? ProbeResult.Closed : member.HasQuorum ? ProbeResult.Serving : ProbeResult.Alive;
     }
 
-    private void Drop()
+    /// <summary>Closes the current connection or attempt.</summary>
+    public void Drop()
     {
         ConnectionStage stage = _link!.Stage;
         _link = null;
         if (stage != ConnectionStage.Established)
         {
+            FailedAttempts++;
             _plan.AttemptFailed(afterTls: stage == ConnectionStage.Handshaking);
             return;
         }
