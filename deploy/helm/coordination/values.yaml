@@ -6,6 +6,8 @@ image:
   repository: coordination
   # The default is the chart's appVersion.
   tag: ""
+  # The release in the image, such as 0.6.0, if the tag does not start with it. From 0.6.0 on, the leader skips the pause of minReadySeconds.
+  version: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -124,8 +126,8 @@ networkPolicy:
 # How long a member may take to load its data.
 startupTimeoutSeconds: 600
 
-# How long a new pod must be ready before a rollout replaces the next one. The default, null, suits DNS answers that are cached for 30 s:
-# 35 for 3 replicas, 18 for 5 and 12 for 7.
+# How long a new pod runs before it counts as ready, so that a rollout or a node drain can stop the next one. The default, null, suits DNS
+# answers that are cached for 30 s: 35 for 3 replicas, 18 for 5 and 12 for 7.
 minReadySeconds: null
 
 # Whether `helm upgrade` is refused while a pod is not ready, because the rollout could then stop the quorum.

@@ -5,9 +5,20 @@ and a rollout fits the five minutes of `helm --wait`. Pods that this upgrade add
 */ -}}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coordination.name" .) | dig "spec" "replicas" 0 -}}
 {{- $voters := min .Values.replicas ($running | default .Values.replicas) -}}
-{{- $pause := include "coordination.value" (list . "minReadySeconds" (index (list 0 35 18 12) (div $voters 2))) -}}
-{{- /* One voter that gains pods needs the pause from now on. Its readiness must not wait, because its clients depend on the Service. */ -}}
+{{- /* One voter that gains pods needs the pause of three from now on. */ -}}
 {{- $outgrowsOne := and (eq $voters 1) (gt (int .Values.replicas) 1) -}}
+{{- $pause := include "coordination.value" (list . "minReadySeconds" (ternary 35 (index (list 0 35 18 12) (div $voters 2)) $outgrowsOne)) -}}
+{{- /*
+The pause delays readiness, because a disruption budget ignores minReadySeconds, and so does this StatefulSet before Kubernetes 1.34.
+The server exempts the leader, so that the Service keeps an endpoint. The kubelet works with any image, but exempts no pod, so it must not
+delay an only voter.
+*/ -}}
+{{- $pausedBy := "kubelet" -}}
+{{- if include "coordination.hasJoinDelay" . -}}
+{{- $pausedBy = "server" -}}
+{{- else if eq $voters 1 -}}
+{{- $pausedBy = "controller" -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,7 +34,7 @@ spec:
     start: 1
   # The first member cannot become ready until the others run. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ ternary (include "coordination.value" (list . "minReadySeconds" 35)) $pause $outgrowsOne }}
+  minReadySeconds: {{ ternary $pause 0 (eq $pausedBy "controller") }}
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -107,13 +118,12 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /health/ready
+              path: /health/ready{{ if eq $pausedBy "server" }}?joinDelaySeconds={{ $pause }}{{ end }}
               port: admin
               {{- if include "coordination.adminHttps" . }}
               scheme: HTTPS
               {{- end }}
-            {{- if semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
-            # Before 1.34, Kubernetes ignores minReadySeconds in a StatefulSet with the policy Parallel.
+            {{- if eq $pausedBy "kubelet" }}
             initialDelaySeconds: {{ $pause }}
             {{- end }}
             {{- /* The clients of one voter have no server until the Service lists it again. */}}

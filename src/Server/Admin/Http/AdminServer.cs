@@ -49,11 +49,17 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     private async Task ProbeAsync(HttpContext context, bool needsCommits)
     {
+        if (JoinDelay.Read(context.Request.Query) is not { } delay)
+        {
+            await HttpPort.SendTextAsync(context, 400, $"{JoinDelay.Parameter} must be a whole number of seconds, such as 35.\n");
+            return;
+        }
+
         string? problem;
         try
         {
             ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
-            problem = !needsCommits ? null : _isStopping ? "The server is stopping." : status.NotReadyReason;
+            problem = !needsCommits ? null : _isStopping ? "The server is stopping." : status.NotReadyReason ?? delay.NotReadyReason(status);
         }
         catch (Exception e) when (IsUnavailable(e))
         {

@@ -164,6 +164,40 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_join_delay_must_be_a_number_and_does_not_hold_back_a_standalone_server()
+    {
+        await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
+
+        await server.Host.AwaitReplyAsync("/health/ready?joinDelaySeconds=3600", HttpStatusCode.OK, "OK");
+        foreach (string value in (string[])["", "35s", "-1", "99999999999", "1&joinDelaySeconds=2"])
+            await server.Host.AwaitReplyAsync($"/health/ready?joinDelaySeconds={value}", HttpStatusCode.BadRequest, "whole number");
+    }
+
+    [Theory]
+    [InlineData("follower", 34_999, false)]
+    [InlineData("follower", 35_000, true)]
+    [InlineData("observer", 0, false)]
+    [InlineData("leader", 0, true)]
+    public void A_join_delay_holds_back_a_new_member_unless_it_leads(string mode, long uptime, bool isReady)
+    {
+        ServerStatus status = new()
+        {
+            Mode = mode,
+            ServerId = 1,
+            LastZxid = 0,
+            IsServing = true,
+            IsReadOnly = false,
+            RefusesWrites = false,
+            IsMemoryNearlyFull = false,
+            NotReadyReason = null,
+            Metrics = [new NumberMetric("uptime", uptime)],
+        };
+
+        Assert.Equal(isReady, new JoinDelay(35).NotReadyReason(status) is null);
+        Assert.Null(new JoinDelay(0).NotReadyReason(status));
+    }
+
+    [Fact]
     public async Task No_admin_response_contains_a_configured_secret()
     {
         const string Secret = "c2VjcmV0LWNhbmFyeQ";

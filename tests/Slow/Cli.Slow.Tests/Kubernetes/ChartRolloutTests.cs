@@ -28,7 +28,10 @@ public sealed class ChartRolloutTests(ControlPlane plane)
         for (int i = 1; i <= rollouts; i++)
         {
             long start = Stopwatch.GetTimestamp();
-            await shell.RunAsync(OperatorShell.CommandsOf("Upgrade").Replace("YOUR_TAG", $"build-{i}", StringComparison.Ordinal));
+
+            // The server delays its own readiness if the tag names a release that can. Otherwise the kubelet does.
+            string tag = i % 2 == 0 ? $"build-{i}" : $"0.6.0-{i}";
+            await shell.RunAsync(OperatorShell.CommandsOf("Upgrade").Replace("YOUR_TAG", tag, StringComparison.Ordinal));
             TestContext.Current.TestOutputHelper?.WriteLine($"Rollout {i} took {Stopwatch.GetElapsedTime(start)}.");
             await application.AssertUndisturbedAsync();
         }

@@ -46,7 +46,10 @@ public sealed class ControlPlane : IAsyncDisposable
         "/usr/bin/env", [.. Command(tool), "--kubeconfig", Kubeconfig, .. arguments], new() { Input = input },
         TestContext.Current.CancellationToken);
 
-    /// <summary>Calls the API server. Returns null if the Kubernetes object was deleted, or recreated under the same name.</summary>
+    /// <summary>
+    /// Calls the API server. Returns null if the Kubernetes object was deleted or recreated under the same name, or if a disruption budget
+    /// refuses an eviction.
+    /// </summary>
     public async Task<JsonNode?> SendAsync(HttpMethod method, string path, JsonNode? body = null)
     {
         using var request = new HttpRequestMessage(method, path);
@@ -54,7 +57,7 @@ public sealed class ControlPlane : IAsyncDisposable
         request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, type);
         using HttpResponseMessage response = await _http.SendAsync(request, CancellationToken.None);
         string text = await response.Content.ReadAsStringAsync(CancellationToken.None);
-        if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
+        if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict or HttpStatusCode.TooManyRequests)
             return null;
         return response.IsSuccessStatusCode ? JsonNode.Parse(text) : throw new InvalidOperationException($"{method} {path}: {text}");
     }
@@ -120,7 +123,7 @@ public sealed class ControlPlane : IAsyncDisposable
         await Eventually.HoldsAsync(IsReadyAsync, () => string.Join('\n', _processes.Select(static process => process.Error)));
         Start(
             "kube-controller-manager", $"--kubeconfig={Kubeconfig}", "--secure-port=0", "--leader-elect=false",
-            "--controllers=statefulset,job,garbagecollector,pvc-protection,persistentvolume-binder");
+            "--controllers=statefulset,disruption,job,garbagecollector,pvc-protection,persistentvolume-binder");
         Start("kube-scheduler", $"--kubeconfig={Kubeconfig}", "--secure-port=0", "--leader-elect=false");
         await SendAsync(HttpMethod.Post, "/apis/storage.k8s.io/v1/storageclasses", JsonNode.Parse(StorageDriver.Class));
         await Task.WhenAll(Enumerable.Range(1, 7).Select(AddNodeAsync));

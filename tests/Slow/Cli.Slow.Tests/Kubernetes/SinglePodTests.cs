@@ -27,7 +27,7 @@ public sealed class SinglePodTests(ControlPlane plane)
         string pods = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{HostOf(zk, id)}:{zk.Ports["client"]}"));
         string settings = await File.ReadAllTextAsync(zk.Administrator.PathOf("ensemble/apps/orders/appsettings.Production.json"), Cancellation);
         Assert.Contains($"\"{pods}/apps/orders\"", settings, StringComparison.Ordinal);
-        Assert.Contains("minReadySeconds: 35\n", await zk.HelmAsync("get", "manifest", "zk"), StringComparison.Ordinal);
+        Assert.Contains("joinDelaySeconds=35\n", await zk.HelmAsync("get", "manifest", "zk"), StringComparison.Ordinal);
 
         await zk.SetNodesDownAsync(1);
         await application.AssertUndisturbedAsync();
