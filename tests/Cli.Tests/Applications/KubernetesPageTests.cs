@@ -47,7 +47,7 @@ public sealed class KubernetesPageTests
 
     private static async Task<IEnumerable<string>> ReadCommandsAsync()
     {
-        string page = (await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "kubernetes.md"))).ReplaceLineEndings("\n");
+        string page = (await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "kubernetes-passwords.md"))).ReplaceLineEndings("\n");
         string block = page.Split("## Add applications and people")[1].Split("```")[1];
         return block.Replace("\\\n", "", StringComparison.Ordinal).Split('\n')
             .Where(static line => line.StartsWith("coordination ", StringComparison.Ordinal));

@@ -23,7 +23,7 @@ public sealed class ChartSetUpTests(ControlPlane shared)
         await using var plane = new ControlPlane();
         await using Installation zk = await Installation.ExpectAsync(plane, Space);
         var page = new KubernetesPage(plane, zk);
-        Assert.Equal(8, string.Concat(KubernetesPage.BlocksOf("Install")).Split("<<EOF")[0].Replace("\\\n", "", StringComparison.Ordinal).Split('\n').Length);
+        Assert.Equal(8, string.Concat(KubernetesPage.BlocksOf("Install")).TrimEnd().Replace("\\\n", "", StringComparison.Ordinal).Split('\n').Length);
 
         string output = await page.FollowAsync("Install");
         await TookLockAsync(zk);
@@ -49,7 +49,7 @@ public sealed class ChartSetUpTests(ControlPlane shared)
         (await zk.Administrator.RunAsync("ls", "/", "--tls-cert", "old.pem", "--connect-timeout", "2s")).Expect(ExitCodes.CannotConnect);
         await zk.KubectlAsync(["create", "job", "second-backup", $"--from=cronjob/{Installation.Name}-backup-daily"]);
         await BackedUpAsync(zk, "second-backup");
-        await page.RunAsync(KubernetesPage.BlocksOf("Install")[^1].Replace("{ name: orders }", "{ name: later }", StringComparison.Ordinal));
+        await page.RunAsync(KubernetesPage.BlocksOf("Install")[^1].Replace("| kubectl", "| sed 's/{ name: orders }/{ name: later }/' | kubectl", StringComparison.Ordinal));
         await TookLockAsync(zk, "later");
         await zk.ServesAsync(3);
         await orders.AssertUndisturbedAsync();

@@ -10,10 +10,7 @@ public sealed class ChartVolumeTests(ControlPlane plane)
 {
     private const string Name = Installation.Name;
     private const string Backups = "backup.enabled=true,backup.existingClaim=zk-backups";
-
-    private static string Download => OperatorShell.CommandsOf("Open a claim", "Download the backup");
-
-    private static string Restore => OperatorShell.CommandsOf("Open a claim", "Restore the ensemble");
+    private const string ShortFirstRead = "export CUT_OUTPUT='tail -c +1 *'\n";
 
     private static string Enlarge => OperatorShell.CommandsOf("Enlarge the volumes");
 
@@ -30,8 +27,9 @@ public sealed class ChartVolumeTests(ControlPlane plane)
         Assert.Equal("1", await application.GetAsync("/pay/2"));
         string session = await application.GetAsync("/session");
 
-        await shell.RunAsync(Download);
-        await shell.RunAsync(Restore);
+        await shell.RunAsync(Download(zk));
+        await MistakesStopNoMemberAsync(zk, shell);
+        await shell.RunAsync(Restore(zk));
 
         Assert.Equal(3, zk.Kubelet.Ready.Length);
         await application.ServesAsync();
@@ -59,9 +57,10 @@ public sealed class ChartVolumeTests(ControlPlane plane)
         await zk.LoseVolumeAsync(2);
         await zk.SetNodesDownAsync();
         await zk.RefusesToServeAsync(1, 2, 3);
-        await shell.RunAsync(WithShortFirstRead(Download));
+        await shell.RunAsync(ShortFirstRead + Download(zk));
 
-        ProcessResult cutShort = await shell.TryRunAsync(Restore.Replace("cat >/work/restored", "head -c 99 >/work/restored", StringComparison.Ordinal));
+        ProcessResult cutShort = await shell.TryRunAsync($"export CUT_INPUT='*cat >/work/restored*'\n{Restore(zk)}");
+        Assert.Contains("Run it again before you start any member", cutShort.Error, StringComparison.Ordinal);
         Assert.Contains("truncated", cutShort.Error, StringComparison.Ordinal);
         Assert.NotEqual(0, cutShort.ExitCode);
         Assert.Equal("0", await shell.RunAsync($"kubectl get statefulset {Name} -o jsonpath={{.spec.replicas}}"));
@@ -69,7 +68,7 @@ public sealed class ChartVolumeTests(ControlPlane plane)
 
         Task readDuringOutage = zk.Workload.CheckServerAsync(zk.ServiceAddress);
         zk.Workload.KeepOnly(saved);
-        await shell.RunAsync(WithShortFirstRead(Restore));
+        await shell.RunAsync(ShortFirstRead + Restore(zk));
         await zk.ServesAsync(3);
         await readDuringOutage;
     }
@@ -102,12 +101,35 @@ public sealed class ChartVolumeTests(ControlPlane plane)
         await application.AssertUndisturbedAsync();
     }
 
-    /// <summary>Drops the end of each download's first read without an error, as <c>kubectl exec</c> can on a slow connection.</summary>
-    private static string WithShortFirstRead(string commands)
+    private static string Download(Installation zk) => CommandsOf(zk, "Download the backup");
+
+    private static string Restore(Installation zk) => CommandsOf(zk, "Restore the ensemble");
+
+    private static string CommandsOf(Installation zk, string heading) =>
+        OperatorShell.CommandsOf(heading).Replace(" coordination zk ", $" {zk.Namespace} zk ", StringComparison.Ordinal);
+
+    private static async Task MistakesStopNoMemberAsync(Installation zk, OperatorShell shell)
     {
-        const string Append = ">>\"$2\"";
-        Assert.Contains(Append, commands, StringComparison.Ordinal);
-        return commands.Replace(Append, $"| head -c $((have ? size : 99)) {Append}", StringComparison.Ordinal);
+        Pod[] members = zk.Kubelet.Ready;
+        await shell.RunAsync("echo text | gzip >'not a backup.gz'");
+        (string Arguments, string Message)[] mistakes =
+        [
+            ("zk restore", "Usage"),
+            ("other restore backup.snapshot.gz", "no ensemble of the release other"),
+            ("zk restore missing.gz", "no file missing.gz"),
+            ("zk restore 'not a backup.gz'", "has not changed the ensemble"),
+            ("zk download zk-backups missing.gz backup.snapshot.gz", "already exists"),
+            ("zk download zk-backups missing.gz new.gz", "No such file"),
+        ];
+        foreach ((string arguments, string message) in mistakes)
+        {
+            ProcessResult result = await shell.TryRunAsync($"bash deploy/helm/coordination/restore.sh {zk.Namespace} {arguments}");
+            Assert.Contains(message, result.Error, StringComparison.Ordinal);
+            Assert.NotEqual(0, result.ExitCode);
+        }
+
+        Assert.False(File.Exists(shell.PathOf("new.gz")));
+        Assert.Equal(members, zk.Kubelet.Ready);
     }
 
     private static async Task BackUpAsync(Installation zk)

@@ -14,13 +14,19 @@ internal sealed class OperatorShell : IDisposable
         Directory.CreateSymbolicLink(_directory.Combine("deploy"), Path.Combine(ControlPlane.Repository, "deploy"));
         File.CreateSymbolicLink(Path.Combine(programs, "helm"), ControlPlane.Find("helm"));
 
-        // The test kubelet has no streaming API, so "kubectl exec" enters the container directly.
+        // The test kubelet has no streaming API, so "kubectl exec" enters the container directly. For the commands that match the
+        // pattern in CUT_INPUT or CUT_OUTPUT, it drops the end of that stream without an error, as it can on a slow connection.
         File.WriteAllText(Path.Combine(programs, "kubectl"), $"""
             #!/bin/sh
-            [ "$1" = exec ] || exec '{ControlPlane.Find("kubectl")}' "$@"
+            [ "$1 $2 $3" = '--namespace {zk.Namespace} exec' ] || exec '{ControlPlane.Find("kubectl")}' "$@"
+            shift 2
             if [ "$2" = -i ]; then shift; else exec </dev/null; fi
             pod=$2
             shift 3
+            case "$*" in
+                $CUT_INPUT) head -c 99 | sh '{zk.Kubelet.ExecScripts}'/"$pod" "$@"; exit ;;
+                $CUT_OUTPUT) sh '{zk.Kubelet.ExecScripts}'/"$pod" "$@" | head -c 99; exit ;;
+            esac
             exec sh '{zk.Kubelet.ExecScripts}'/"$pod" "$@"
             """);
         if (OperatingSystem.IsLinux())

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Coordination.Cli.Tests;
 using Coordination.Testing;
 
@@ -50,18 +51,42 @@ public sealed class ChartValuesTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, 0)]
-    [InlineData(3, 35)]
-    [InlineData(5, 18)]
-    [InlineData(7, 12)]
-    public async Task The_pause_of_a_rollout_depends_on_the_replicas_and_delays_readiness_before_Kubernetes_1_34(int replicas, int seconds)
+    [InlineData("replicas=1", "")]
+    [InlineData("replicas=3", "joinDelaySeconds=35")]
+    [InlineData("replicas=5", "joinDelaySeconds=18")]
+    [InlineData("replicas=7", "joinDelaySeconds=12")]
+    [InlineData("minReadySeconds=0", "")]
+    [InlineData("minReadySeconds=65", "joinDelaySeconds=65")]
+    [InlineData("image.tag=v0.6.3-arm64", "joinDelaySeconds=35")]
+    [InlineData("image.tag=0.6.0@sha256:abc", "joinDelaySeconds=35")]
+    [InlineData("image.tag=build-7,image.version=0.6.0", "joinDelaySeconds=35")]
+    [InlineData("image.tag=0.5.0", "initialDelaySeconds: 35")]
+    [InlineData("image.tag=0.5.0,image.version=0.6.0", "initialDelaySeconds: 35")]
+    [InlineData("image.tag=latest,replicas=5", "initialDelaySeconds: 18")]
+    [InlineData("image.tag=2026.01.5", "initialDelaySeconds: 35")]
+    [InlineData("image.tag=41.2.0", "initialDelaySeconds: 35")]
+    [InlineData("image.tag=1234", "initialDelaySeconds: 35")]
+    [InlineData("image.tag=0.5.0,replicas=1,minReadySeconds=35", "minReadySeconds: 35")]
+    public async Task A_new_pod_pauses_once_in_a_way_that_its_image_supports(string values, string pause)
     {
-        Task<string> RenderAsync(string version) =>
-            HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, $"--set=replicas={replicas}", $"--kube-version={version}");
+        foreach (string version in (string[])["1.33.4", "1.34.0-gke.1"])
+        {
+            string manifests = await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, $"--set={values}", $"--kube-version={version}");
 
-        Assert.Contains($"minReadySeconds: {seconds}\n", await RenderAsync("1.34.0-gke.1"), StringComparison.Ordinal);
-        Assert.DoesNotContain("initialDelaySeconds", await RenderAsync("1.34.0-gke.1"), StringComparison.Ordinal);
-        Assert.Contains($"initialDelaySeconds: {seconds}\n", await RenderAsync("1.33.4"), StringComparison.Ordinal);
+            MatchCollection pauses = Regex.Matches(manifests, @"(?:joinDelay|initialDelay|minReady)Seconds\W+[1-9]\d*", RegexOptions.None, Hang.Limit);
+            Assert.Equal(pause, string.Join(", ", pauses.Select(static match => match.Value)));
+        }
+    }
+
+    [Fact]
+    public async Task The_packaged_chart_has_the_restore_script()
+    {
+        await HelmChart.RunAsync(_home, "package", HelmChart.Folder, "--destination", _home.Path);
+        await ProcessRunner.CheckAsync("tar", ["-xzf", Directory.GetFiles(_home.Path, "*.tgz").Single(), "-C", _home.Path]);
+
+        string help = await ProcessRunner.CheckAsync("bash", [_home.Combine("coordination/restore.sh"), "--help"]);
+
+        Assert.Contains("restore FILE", help, StringComparison.Ordinal);
     }
 
     [Fact]
