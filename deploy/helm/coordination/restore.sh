@@ -115,10 +115,11 @@ restore() {
         kubectl get pvc "data-$name-$id" >/dev/null
     done
 
+    # No server ever starts from this copy, so the members can keep running.
     echo "Trying the backup on a temporary volume."
     advice="The trial failed, so this run has not changed the ensemble."
     open_pod "emptyDir: {}"
-    load "$1" backup.snapshot.gz --data-dir /data/trial >/dev/null
+    load "$1" backup.snapshot.gz --data-dir /data/trial --skip-running-check >/dev/null
 
     advice="The restore is incomplete. Run it again before you start any member, because members with their old data could form a quorum."
     kubectl scale statefulset "$name" --replicas=0
