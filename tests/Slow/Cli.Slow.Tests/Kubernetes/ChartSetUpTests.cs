@@ -49,7 +49,8 @@ public sealed class ChartSetUpTests(ControlPlane shared)
         (await zk.Administrator.RunAsync("ls", "/", "--tls-cert", "old.pem", "--connect-timeout", "2s")).Expect(ExitCodes.CannotConnect);
         await zk.KubectlAsync(["create", "job", "second-backup", $"--from=cronjob/{Installation.Name}-backup-daily"]);
         await BackedUpAsync(zk, "second-backup");
-        await page.RunAsync(KubernetesPage.BlocksOf("Install")[^1].Replace("| kubectl", "| sed 's/{ name: orders }/{ name: later }/' | kubectl", StringComparison.Ordinal));
+        await page.RunAsync(KubernetesPage.BlocksOf("Install")[^1]
+            .Replace("| kubectl", "| sed 's/{ name: orders }/{ name: later }/' | kubectl", StringComparison.Ordinal));
         await TookLockAsync(zk, "later");
         await zk.ServesAsync(3);
         await orders.AssertUndisturbedAsync();
