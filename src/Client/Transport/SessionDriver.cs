@@ -24,21 +24,14 @@ internal sealed class SessionDriver(
     // let the I/O thread send them in batches.
     private const int MaxInFlightForCallers = 4;
 
-    private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
-
-    /// <summary>How long the server gets to disconnect after it has closed the session. Apache logs a warning if the client is first.</summary>
-    private static readonly TimeSpan LingerTime = TimeSpan.FromMilliseconds(250);
-
     private const string LostWhileConnecting = "the session was presumed lost while connecting";
 
     private readonly HistoryMonitor _history = new(session, publisher, requests, log);
+    private readonly GracefulClose _close = new(session, publisher, requests, time);
     private readonly ConnectPlan _plan = connector.Plan;
     private readonly IClientClock _clock = time.Clock;
     private ServerConnection? _connection;
     private bool _isNewSession;
-    private bool _isClosing;
-    private bool _isCloseSent;
-    private TimeSpan _closeBy;
     private TimeSpan _outageSince;
 
     /// <summary>Authenticates each connection, or null if SASL is off.</summary>
@@ -56,8 +49,6 @@ internal sealed class SessionDriver(
 
     private bool IsEstablished => _connection is { Stage: ConnectionStage.Established };
 
-    private TimeSpan CloseBy => time.FromPauseClock(_closeBy);
-
     private bool CanCloseGracefully => _plan.IsSwitching || _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };
 
     /// <summary>Runs one iteration: timers, connecting, reading and writing.</summary>
@@ -73,7 +64,7 @@ internal sealed class SessionDriver(
         session.Require(demand, now);
         CheckDeadline(now);
         connector.RunTimers();
-        if (!_isClosing || CanCloseGracefully)
+        if (!_close.HasBegun || CanCloseGracefully)
             StepConnection(now);
         if (!(hasJustRead && requests.InFlight == 0) && _connection is { } readable)
             ReceiveFrames(readable);
@@ -83,7 +74,7 @@ internal sealed class SessionDriver(
         StepSwitch(now);
         if (_connection is { Stage: ConnectionStage.Established } established)
             SendDue(established, now);
-        if (connector.Watch(_isClosing ? null : Connection, requests.AwaitsResponse, now) is { } reason)
+        if (connector.Watch(_close.HasBegun ? null : Connection, requests.AwaitsResponse, now) is { } reason)
             Disconnect(reason);
         if (_connection is { } writable && !writable.Flush())
             ClosedByServer(writable);
@@ -91,14 +82,14 @@ internal sealed class SessionDriver(
         if (!IsEstablished && !_plan.IsSwitching)
             requests.FailOverdue(connector.Failures, now);
         publisher.Deadline(session.Deadline);
-        return !(_isClosing && (!CanCloseGracefully || now >= CloseBy)) && session.State != SessionState.Closed;
+        return !(_close.HasBegun && (!CanCloseGracefully || now >= _close.Deadline)) && session.State != SessionState.Closed;
     }
 
     /// <summary>Sends queued requests on a caller's thread, and does nothing else.</summary>
     /// <returns>False if the I/O thread must run before <paramref name="nextIterationAt"/>.</returns>
     public bool TrySendNow(RequestInbox inbox, SessionDemand demand, TimeSpan nextIterationAt)
     {
-        if (_connection is not { Stage: ConnectionStage.Established, WantsWrite: false } connection || _isClosing
+        if (_connection is not { Stage: ConnectionStage.Established, WantsWrite: false } connection || _close.HasBegun
             || requests.HasQueued || requests.InFlight > MaxInFlightForCallers)
         {
             return false;
@@ -120,22 +111,18 @@ internal sealed class SessionDriver(
         TimeSpan now = _clock.Now;
         TimeSpan next = connector.NextDue(now, now + SleepLimit.Of(session.Demand));
         if (IsEstablished)
-            next = Durations.Min(Durations.Min(next, session.NextWhileConnected()), _isClosing ? null : Heartbeats.NextDue(now));
+            next = Durations.Min(Durations.Min(next, session.NextWhileConnected()), _close.HasBegun ? null : Heartbeats.NextDue(now));
         else
             next = Durations.Min(Durations.Min(next, _connection?.StageDeadline), _plan.IsSwitching ? session.DeadAt : requests.FirstTimeout);
         if (session.Id != 0 && !session.ClosesOldSession)
             next = Durations.Min(next, session.Deadline.LostAt);
-        return _isClosing ? Durations.Min(next, CloseBy) : next;
+        return _close.HasBegun ? Durations.Min(next, _close.Deadline) : next;
     }
 
     public void AddCredential(CredentialEntry entry) => credentials.Add(entry, IsEstablished ? _connection : null, _clock.Now);
 
     /// <summary>Starts a graceful close: queued requests are sent first, then the request that closes the session.</summary>
-    public void BeginClose()
-    {
-        _isClosing = true;
-        _closeBy = time.PauseClock.Now + Durations.Min(session.Timeout / 3, MaxCloseTime);
-    }
+    public void BeginClose() => _close.Begin();
 
     /// <summary>Treats an unexpected exception as a lost connection, because a frame may be half read or half written.</summary>
     public void Recover(Exception failure)
@@ -196,7 +183,7 @@ internal sealed class SessionDriver(
     private void StepSwitch(TimeSpan now)
     {
         // A read-only session would end with its connection.
-        if (_isClosing || session.IsReadOnly)
+        if (_close.HasBegun || session.IsReadOnly)
             _connection?.IsRetiring = false;
         if (_connection is { IsRetiring: true } && requests.InFlight == 0)
         {
@@ -231,19 +218,11 @@ internal sealed class SessionDriver(
             return;
         }
 
-        if (!_isClosing)
+        if (!_close.HasBegun)
             Heartbeats.BeforeSend(connection, now);
         _history.BeforeSend(connection, now);
         requests.WriteDue(connection, now);
-        if (_isClosing && !requests.HasQueued && !_isCloseSent)
-        {
-            _isCloseSent = true;
-
-            // Cancel the lost token first: once the server has read the close request, other clients can acquire this session's locks.
-            publisher.CancelLostToken();
-            requests.Write(connection, InternalRequests.CloseSession(), now);
-            connection.Enter(ConnectionStage.ClosingSession, CloseBy);
-        }
+        _close.WriteIfDue(connection, now);
     }
 
     private void ReceiveFrames(ServerConnection connection)
@@ -309,8 +288,8 @@ internal sealed class SessionDriver(
             case ReplyOutcome.AuthenticationRequired:
                 RejectCredentials();
                 break;
-            case ReplyOutcome.SessionClosed when _isClosing:
-                _closeBy = Durations.Min(_closeBy, time.PauseClock.Now + LingerTime);
+            case ReplyOutcome.SessionClosed when _close.HasBegun:
+                _close.Confirmed();
                 break;
             case ReplyOutcome.SessionClosed:
                 SessionEnded("the client closed it");
@@ -433,7 +412,7 @@ internal sealed class SessionDriver(
 
     private void LeaveReadOnlyServer(IPEndPoint writable, string host)
     {
-        if (_isClosing || !IsEstablished)
+        if (_close.HasBegun || !IsEstablished)
             return;
 
         Disconnect($"switching from this read-only server to {writable}, which has a quorum");
@@ -471,15 +450,13 @@ internal sealed class SessionDriver(
     {
         ServerConnection connection = CloseConnection();
         requests.DiscardInFlight();
-        if (!_isClosing)
+        if (!_close.HasBegun)
             _plan.Reconnect(new(connection.EndPoint, connection.Host));
     }
 
     private void ClosedByServer(ServerConnection connection)
     {
-        if (_isClosing && connection.Stage == ConnectionStage.ClosingSession && requests.InFlight == 0)
-            _closeBy = TimeSpan.Zero;
-        else
+        if (!_close.TryComplete(connection))
             Disconnect(IsEstablished ? requests.ExplainClose(connection, _clock.Now) : connection.Failure);
     }
 
@@ -514,7 +491,7 @@ internal sealed class SessionDriver(
             publisher.Suspended();
         }
 
-        if (session.State != SessionState.Closed && !_isClosing)
+        if (session.State != SessionState.Closed && !_close.HasBegun)
             _plan.Reconnect();
     }
 
@@ -560,7 +537,7 @@ internal sealed class SessionDriver(
 
     private void OnSaslStep(SaslStep step)
     {
-        if ((_isClosing && !_plan.IsSwitching) || session.State == SessionState.Closed)
+        if ((_close.HasBegun && !_plan.IsSwitching) || session.State == SessionState.Closed)
             return;
 
         ServerConnection connection = _connection!;
