@@ -84,6 +84,9 @@ internal sealed class ServerConnection : IWatchedConnection, IDisposable
     /// <summary>Whether new requests wait for another connection, which is opened when those in flight have finished.</summary>
     public bool IsRetiring { get; set; }
 
+    /// <summary>Whether the server has sent a <see cref="StopNotice"/>. New requests then wait for another connection.</summary>
+    public bool IsServerStopping { get; set; }
+
     /// <inheritdoc/>
     public MemberHeartbeat Heartbeat { get; set; }
 
@@ -174,6 +177,16 @@ internal sealed class ServerConnection : IWatchedConnection, IDisposable
         var writer = new JuteWriter(_output);
         head.Write(ref writer);
         body.Write(ref writer);
+        writer.Flush();
+        _output.EndFrame(mark);
+    }
+
+    public void WriteHandshake(in ConnectRequest request)
+    {
+        int mark = _output.BeginFrame();
+        var writer = new JuteWriter(_output);
+        request.Write(ref writer);
+        writer.WriteInt32(StopNotice.OptIn);
         writer.Flush();
         _output.EndFrame(mark);
     }

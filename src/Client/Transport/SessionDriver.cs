@@ -25,6 +25,7 @@ internal sealed class SessionDriver(
     private const int MaxInFlightForCallers = 4;
 
     private const string LostWhileConnecting = "the session was presumed lost while connecting";
+    private const string ServerIsStopping = "the server is stopping";
 
     private readonly HistoryMonitor _history = new(session, publisher, requests, log);
     private readonly GracefulClose _close = new(session, publisher, requests, time);
@@ -71,6 +72,7 @@ internal sealed class SessionDriver(
 
         now = _clock.Now;
         CheckDeadline(now);
+        LeaveStoppingServer();
         StepSwitch(now);
         if (_connection is { Stage: ConnectionStage.Established } established)
             SendDue(established, now);
@@ -178,6 +180,15 @@ internal sealed class SessionDriver(
             Disconnect("the session is presumed lost");
     }
 
+    private void LeaveStoppingServer()
+    {
+        // A closing client does not reconnect, so it sends its last requests while this server still reads.
+        if (_close.HasBegun)
+            _connection?.IsServerStopping = false;
+        if (_connection is { IsServerStopping: true, Stage: ConnectionStage.Established } && requests.InFlight == 0)
+            Disconnect(ServerIsStopping);
+    }
+
     // Replaces a retiring connection once it is idle. The application sees no outage, and so keeps its locks under every policy, unless an
     // attempt fails or the switch takes as long as detecting a dead connection would.
     private void StepSwitch(TimeSpan now)
@@ -253,6 +264,14 @@ internal sealed class SessionDriver(
     private void HandleFrame(ServerConnection connection, ReadOnlySpan<byte> frame)
     {
         TimeSpan now = _clock.Now;
+        if (StopNotice.Matches(frame))
+        {
+            connection.IsServerStopping = true;
+            if (connection.Stage == ConnectionStage.Handshaking)
+                AttemptFailed(ServerIsStopping, now);
+            return;
+        }
+
         var reader = new JuteReader(frame);
         if (connection.Stage == ConnectionStage.Handshaking)
         {
@@ -334,7 +353,7 @@ internal sealed class SessionDriver(
         }
 
         connection.Enter(ConnectionStage.Handshaking, now + connector.HandshakeTimeout);
-        connection.Write(session.BeginHandshake(now), default(EmptyRecord));
+        connection.WriteHandshake(session.BeginHandshake(now));
 
         // Send closeSession without waiting for the handshake's response. Otherwise, if responses are being lost, each handshake would keep
         // the old session alive.

@@ -222,6 +222,10 @@ internal sealed class ServerHost : IAsyncDisposable
     /// </summary>
     private async Task StopLoopAsync(CancellationToken cancellationToken)
     {
+        // Clients leave before a leadership transfer, because a transfer that fails could leave their writes unanswered.
+        using (TimeLimit notice = new(Context.Options.StopNoticeTimeout, TimeProvider.System, cancellationToken))
+            await _loop.AnnounceStopAsync(notice.Token);
+
         if (_member is null && !_usesManualTime)
         {
             await _loop.StopAsync(cancellationToken);

@@ -111,6 +111,9 @@ internal sealed class Replica : IPeerEvents
     /// <summary>Whether this server answers clients now, even if only in read-only mode.</summary>
     public bool ServesClients => _serving.IsReadOnly || (_serving.IsServing && _serving.MayServe);
 
+    /// <inheritdoc cref="ServingState.HasAnnouncedStop"/>
+    public bool HasAnnouncedStop => _serving.HasAnnouncedStop;
+
     /// <inheritdoc cref="ServingState.RefusesWrites"/>
     public bool RefusesWrites => _serving.RefusesWrites;
 
@@ -189,6 +192,9 @@ internal sealed class Replica : IPeerEvents
 
     /// <summary>Input: a connection has closed. Its watches are removed, but its session stays until it expires.</summary>
     public void Disconnected(ClientLink link) => _connections.Remove(link);
+
+    /// <summary>Input: the server is about to stop. It keeps serving, and asks the clients that opted in to leave.</summary>
+    public void AnnounceStop() => _gate.AnnounceStop();
 
     /// <summary>Input: the server has stopped reading from a client, so the missing pings must not expire its session.</summary>
     public void KeepAlive(ClientLink link) => _sessions.KeepAlive(link);

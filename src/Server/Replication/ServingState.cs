@@ -18,6 +18,9 @@ internal sealed class ServingState(ReplicaContext context)
     /// <summary>Whether this member has no leader and serves only reads.</summary>
     public bool IsReadOnly { get; set; }
 
+    /// <summary>Whether this server is about to stop, and sends clients a <see cref="StopNotice"/>.</summary>
+    public bool HasAnnouncedStop { get; set; }
+
     /// <summary>Whether this server leads and can propose now. It cannot during a leadership transfer or at the end of an epoch.</summary>
     public bool MayPropose => IsLeading && context.Peer.MayPropose;
 

@@ -7,6 +7,7 @@ namespace Coordination.Server.Runtime;
 internal sealed class LoopLifetime
 {
     private readonly TaskCompletionSource<Exception> _faulted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _clientsLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Exception? _failure;
@@ -16,6 +17,9 @@ internal sealed class LoopLifetime
 
     /// <summary>Completes with the cause after the loop has failed and aborted its connections.</summary>
     public Task<Exception> Faulted => _faulted.Task;
+
+    /// <summary>Completes when the clients that were notified of the stop have disconnected.</summary>
+    public Task ClientsLeft => _clientsLeft.Task;
 
     public Task Drained => _drained.Task;
 
@@ -29,6 +33,8 @@ internal sealed class LoopLifetime
 
     /// <summary>Whether the replica takes no more inputs.</summary>
     public bool HasEnded { get; private set; }
+
+    public void MarkClientsLeft() => _clientsLeft.TrySetResult();
 
     public void BeginStop() => IsStopping = true;
 

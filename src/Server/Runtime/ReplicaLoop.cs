@@ -165,6 +165,9 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
         _member?.EndIteration();
         if (_replica.Ensemble is { } peer)
             _dependencies.Metrics.Replication.Sample(peer, time.WallMilliseconds);
+        bool awaitsClients = _replica.HasAnnouncedStop && !_lifetime.ClientsLeft.IsCompleted;
+        if (awaitsClients && !_replica.Links.Any(static link => link.WantsStopNotice))
+            _lifetime.MarkClientsLeft();
         if (!_lifetime.IsStopping || !TryCompleteStop())
         {
             long outputDueAt = _member is null ? _flusher.NextDueAt : time.FromPeer(_member.Peers.NextDueAt);
@@ -474,6 +477,19 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
         Task<TransferOutcome> outcome = await CallAsync((_, _) => _member!.TransferLeadership(successor)).ConfigureAwait(false);
         await Task.WhenAny(outcome, Faulted, _lifetime.Disposed, Task.Delay(timeout, time)).ConfigureAwait(false);
         return outcome.IsCompletedSuccessfully ? await outcome.ConfigureAwait(false) : default;
+    }
+
+    /// <summary>Sends the <see cref="StopNotice"/>, and waits until its recipients have finished their requests and disconnected.</summary>
+    /// <param name="cancellationToken">Ends the wait, without an exception.</param>
+    public async Task AnnounceStopAsync(CancellationToken cancellationToken)
+    {
+        PostBriefly(new LoopInput(LoopInputKind.Call, () =>
+        {
+            if (!_lifetime.HasEnded)
+                _replica.AnnounceStop();
+        }));
+        Task ended = Task.WhenAny(_lifetime.ClientsLeft, Faulted);
+        await ended.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Stops gracefully: answers the requests that were read, makes them durable and closes the connections.</summary>

@@ -29,6 +29,9 @@ internal abstract class Watcher
     /// <summary>Whether the connection has been sent its first heartbeat.</summary>
     internal bool KnowsHeartbeatTimeout { get; set; }
 
+    /// <summary>Whether the connection has opted in to the <see cref="StopNotice"/>.</summary>
+    internal bool WantsStopNotice { get; set; }
+
     /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
     internal int Number { get; set; }
 

@@ -59,7 +59,7 @@ internal sealed class RequestPipeline(
     /// <summary>Writes queued requests until the connection's output buffer is full, and a heartbeat if one is due.</summary>
     public void WriteDue(ServerConnection connection, TimeSpan now)
     {
-        while (connection is { HasSpace: true, IsRetiring: false } && _queued.TryPeek(out PendingRequest? request))
+        while (connection is { HasSpace: true, IsRetiring: false, IsServerStopping: false } && _queued.TryPeek(out PendingRequest? request))
         {
             if (_pending.Syncs.Holds(request) || AwaitsFirstZxid(request, connection, now))
                 break;

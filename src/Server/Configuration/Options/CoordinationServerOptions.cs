@@ -85,6 +85,9 @@ public sealed partial class CoordinationServerOptions
     /// </summary>
     internal string? ListenHost { get; set; }
 
+    /// <summary>How long a stopping server waits for the clients that it has asked to leave, in real time.</summary>
+    internal TimeSpan StopNoticeTimeout { get; set; } = TimeSpan.FromSeconds(1);
+
     internal List<string> Warnings { get; } = [];
 
     /// <summary>The settings of the AdminServer, which serves HTTP commands and health probes.</summary>

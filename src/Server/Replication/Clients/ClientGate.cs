@@ -65,6 +65,7 @@ internal sealed class ClientGate(
         {
             JuteReader reader = context.ReaderOf(frame);
             request = ConnectRequest.Read(ref reader);
+            link.WantsStopNotice = StopNotice.ReadOptIn(ref reader);
         }
         catch (JuteFormatException malformed)
         {
@@ -74,7 +75,11 @@ internal sealed class ClientGate(
 
         link.KnowsReadOnly = request.ReadOnly is not null;
         bool lacksQuorum = context.Peer.LeadsWithoutQuorum;
-        if (_isBlockedByDisk && !serving.IsReadOnly)
+        if (serving.HasAnnouncedStop && link.WantsStopNotice)
+        {
+            RejectForStop(link);
+        }
+        else if (_isBlockedByDisk && !serving.IsReadOnly)
         {
             connections.Close(link, CloseReason.SlowDisk);
         }
@@ -91,6 +96,22 @@ internal sealed class ClientGate(
             AreClientsHeld = true;
             link.HoldHandshake(request);
             _holdHandshakesUntil = Math.Min(_holdHandshakesUntil, context.Now + HandshakeHold);
+        }
+    }
+
+    /// <summary>
+    /// Sends the <see cref="StopNotice"/> to the clients that opted in. A handshake in progress gets it after its response. If the client left
+    /// earlier, that handshake could take the session back from the client's next member.
+    /// </summary>
+    public void AnnounceStop()
+    {
+        serving.HasAnnouncedStop = true;
+        foreach (ClientLink link in connections.All.Where(static link => link.WantsStopNotice))
+        {
+            if (link.Stage == LinkStage.Serving)
+                link.SendStopNotice();
+            else if (link.Stage == LinkStage.Connecting)
+                RejectForStop(link);
         }
     }
 
@@ -174,6 +195,12 @@ internal sealed class ClientGate(
             _rejectsHandshakes = true;
             connections.CloseAll(static link => link.HeldHandshake is not null && link.Stage != LinkStage.Closed, CloseReason.NotServing);
         }
+    }
+
+    private void RejectForStop(ClientLink link)
+    {
+        link.SendStopNotice();
+        connections.Close(link, CloseReason.NotServing);
     }
 
     private void Hold()

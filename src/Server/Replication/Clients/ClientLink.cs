@@ -189,6 +189,8 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
         return handshake;
     }
 
+    internal void SendStopNotice() => _replies!.SendOutOfBand(this, StopNotice.Header);
+
     internal void MarkMoved()
     {
         Debug.Assert(this is { Stage: LinkStage.Serving, Session.IsLocal: false }, "Only an admitted global session can move.");

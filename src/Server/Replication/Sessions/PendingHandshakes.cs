@@ -23,6 +23,8 @@ internal sealed class PendingHandshakes(
         if (!serving.IsReadOnly && !serving.CanAcceptWrites)
             link.Hold();
         Respond(link, session.NegotiatedMilliseconds, session.Id, context.Options.Passwords.For(session.Id));
+        if (serving.HasAnnouncedStop && link.WantsStopNotice)
+            link.SendStopNotice();
     }
 
     /// <summary>Responds to the handshake that the session has expired, and closes the connection.</summary>

@@ -76,7 +76,7 @@ internal sealed class ClientTraffic
     public int SessionlessCount => _deadlines.SessionlessCount;
 
     /// <summary>The current answer to a <see cref="ServingProbe"/>.</summary>
-    public byte ProbeAnswer => _backpressure.IsStopping ? ServingProbe.NotServing : _heartbeats.ProbeAnswer;
+    public byte ProbeAnswer => _backpressure.IsStopping || _replica.HasAnnouncedStop ? ServingProbe.NotServing : _heartbeats.ProbeAnswer;
 
     public ClientMemory Memory => _connections.Usage;
 

@@ -61,7 +61,9 @@ internal sealed class SdkFaults(EmbeddedEnsemble ensemble, ProxiedClient[] clien
 
     private async Task RestartAsync(CancellationToken stop)
     {
-        EmbeddedMember member = Pick(ensemble.Members);
+        // Prefer a member that has a client, which then receives the stop notice.
+        int used = Pick(clients).Proxies.FindIndex(static proxy => proxy.OpenConnections > 0);
+        EmbeddedMember member = ensemble.Members[Math.Max(used, 0)];
         log.Note($"restart {member}");
         await ensemble.StopAsync(member.Id, stop);
         await ensemble.RestartAsync(member.Id, stop);
