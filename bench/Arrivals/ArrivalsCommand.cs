@@ -3,17 +3,16 @@ using Coordination.Bench.Locks;
 using Coordination.Bench.Native;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
-using Coordination.Client;
-using Coordination.Recipes;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Bench.Arrivals;
 
 /// <summary>
 /// <c>arrivals</c>: finds the highest rate at which one application's requests can arrive with a p99 under 100 ms and no failure. With
-/// <c>--rates</c> it measures those rates instead.
+/// <c>--rates</c> it measures those rates instead, and the exit code is 1 if a request fails.
 /// </summary>
-internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances, TimeSpan duration, TimeSpan warmUp)
+internal sealed class ArrivalsCommand(
+    SdkBuild[] sdks, string[] calls, int[] rates, int instances, TimeSpan duration, TimeSpan warmUp, TimeSpan hold, TimeSpan? timeout)
 {
     private const int FirstRate = 2000;
     private const int LowestRate = 30;
@@ -27,7 +26,19 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
     private static readonly string[] Systems = ["coordination", "apache", "redis"];
 
     private readonly Table _table = new(
-        "Requests that arrive at a fixed rate", "System", "Added to each fsync, ms", "Call", "Requests/s", "p50, ms", "p99, ms", "Failed");
+        "Requests that arrive at a fixed rate", "System", "Added to each fsync, ms", "Call", "Requests/s", "p50, ms", "p99, ms", "Failed",
+        "kB/request", "Client CPU µs/request");
+
+    private bool _hasFailed;
+
+    /// <summary>The table of the manual that this run replaces.</summary>
+    private string Section => calls switch
+    {
+        _ when hold > TimeSpan.Zero => "arrival-holds",
+        [RequestCalls.Lock] => "arrivals",
+        ["one-semaphore"] => "arrival-semaphore",
+        _ => "arrival-calls",
+    };
 
     public static Command Create()
     {
@@ -38,20 +49,24 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
         Option<int[]> rates = ListOption<int>("--rates", "Requests per second. Without it, the command searches for the highest rate.");
         var warmUp = new Option<double>("--warm-up") { Description = "Seconds of load before each call is measured.", DefaultValueFactory = _ => 10 };
         var instances = new Option<int>("--instances") { Description = "The SDK clients that share the requests.", DefaultValueFactory = _ => 1 };
+        var hold = new Option<uint>("--hold") { Description = "Milliseconds for which a request keeps its lock or lease." };
+        var timeout = new Option<uint?>("--timeout") { Description = "Milliseconds for which the SDK waits for a lock or lease. The default is no limit." };
+        Option<string?> beside = SdkBuild.BesideOption();
         Option<double> seconds = CommonOptions.Seconds(8);
         Option<bool> jit = CommonOptions.Jit();
         Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("arrivals", "Measure requests that arrive at a fixed rate, on fast and slow disks.")
         {
-            systems, calls, delays, rates, instances, warmUp, seconds, jit, markdown,
+            systems, calls, delays, rates, instances, hold, timeout, beside, warmUp, seconds, jit, markdown,
         };
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
             var run = new ArrivalsCommand(
-                arguments.GetValue(calls)!, arguments.GetValue(rates)!, arguments.GetValue(instances), TimeSpan.FromSeconds(arguments.GetValue(seconds)),
-                TimeSpan.FromSeconds(arguments.GetValue(warmUp)));
+                SdkBuild.CurrentAnd(arguments.GetValue(beside)), arguments.GetValue(calls)!, arguments.GetValue(rates)!, arguments.GetValue(instances),
+                TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp)),
+                TimeSpan.FromMilliseconds(arguments.GetValue(hold)), arguments.GetValue(timeout) is { } limit ? TimeSpan.FromMilliseconds(limit) : null);
             foreach (TimeSpan delay in arguments.GetValue(delays)!.Select(static delay => TimeSpan.FromMilliseconds(delay)))
             {
                 foreach (string system in arguments.GetValue(systems)!)
@@ -59,23 +74,15 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
             }
 
             run._table.Show();
-            string section = arguments.GetValue(calls) is [RequestCalls.Lock] ? "arrivals" : "arrival-calls";
             if (arguments.GetValue(markdown))
-                BenchmarkPage.Replace(section, $"Each rate ran for {arguments.GetValue(seconds)} s.", run._table);
+                BenchmarkPage.Replace(run.Section, $"Each rate ran for {arguments.GetValue(seconds)} s.", run._table);
+            return run._hasFailed ? 1 : 0;
         });
         return command;
     }
 
     private static Option<T[]> ListOption<T>(string name, string description, params T[] defaults) =>
         new(name) { Description = description, AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => defaults };
-
-    private static ServiceProvider Connect(InitEnsemble ensemble, ServerProcess member) => new ServiceCollection()
-        .AddCoordination(options =>
-        {
-            options.ConnectionString = member.EndPoint.ToString();
-            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, ensemble.AuthoritiesFile, ensemble.CertificateFile);
-        })
-        .AddCacheInvalidation("/invalidation").AddLocks().Services.BuildServiceProvider();
 
     /// <summary>
     /// Doubles or halves the rate, and then bisects. It ends by trying the lowest failed rate again, and continues if that holds now, so that
@@ -111,7 +118,7 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
         LockClient client = redis.Connect();
         await MeasureAsync(
             [redis.Server.Name, $"{delay.TotalMilliseconds}", RequestCalls.Lock], [redis.Server], warmUp,
-            id => RequestCalls.ReleaseAsync(client.AcquireAsync($"orders/{id}")));
+            id => RequestCalls.HoldAsync(client.AcquireAsync($"orders/{id}"), hold));
         client.Close();
     }
 
@@ -120,27 +127,29 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
         using InitEnsemble ensemble = isApache ? InitEnsemble.Apache(delay) : InitEnsemble.Coordination(delay);
         ServerProcess leader = ensemble.AwaitLeader();
         ServerProcess[] followersFirst = [.. ensemble.Servers.OrderBy(server => server == leader)];
-        ServiceProvider[] applications = [.. Enumerable.Range(0, instances).Select(i => Connect(ensemble, followersFirst[i % followersFirst.Length]))];
-        try
+        foreach (string call in calls)
         {
-            // This lock stands for the application's leadership, which no load may cost it.
-            await using IDistributedLockHandle leadership =
-                await applications[0].GetRequiredService<ICoordinationClient>().CreateLock("/leader").AcquireAsync();
-            string name = isApache ? KnownServers.ApacheName : KnownServers.CoordinationName;
-            foreach (string call in calls)
-            {
-                Func<long, Task>[] requests = await Task.WhenAll(applications.Select(application => RequestCalls.PrepareAsync(call, application)));
-                await MeasureAsync(
-                    [name, $"{delay.TotalMilliseconds}", call], ensemble.Servers, isApache ? ApacheWarmUps * warmUp : warmUp,
-                    id => requests[Math.Abs(id) % instances](id));
-            }
-
-            if (!await leadership.ConfirmAsync())
-                throw new InvalidOperationException($"The application lost its session on {name}.");
+            foreach (SdkBuild sdk in sdks.Where(sdk => sdk.IsCurrent || !isApache))
+                await MeasureCallAsync(call, sdk);
         }
-        finally
+
+        async Task MeasureCallAsync(string call, SdkBuild sdk)
         {
-            await Task.WhenAll(applications.Select(static application => application.DisposeAsync().AsTask()));
+            ServiceProvider[] applications = [.. Enumerable.Range(0, instances).Select(i => sdk.Bind(RequestCalls.Connect)(
+                followersFirst[i % followersFirst.Length].EndPoint.ToString(), ensemble.AuthoritiesFile, ensemble.CertificateFile))];
+            try
+            {
+                Func<long, Task>[] requests =
+                    await Task.WhenAll(applications.Select(application => sdk.Bind(RequestCalls.PrepareAsync)(call, application, hold, timeout)));
+                string name = sdk.NameOn(isApache ? KnownServers.ApacheName : KnownServers.CoordinationName);
+                await sdk.Bind(RequestCalls.LeadAsync)(applications[0], () => MeasureAsync(
+                    [name, $"{delay.TotalMilliseconds}", call], ensemble.Servers, isApache ? ApacheWarmUps * warmUp : warmUp,
+                    id => requests[Math.Abs(id) % instances](id)));
+            }
+            finally
+            {
+                await Task.WhenAll(applications.Select(static application => application.DisposeAsync().AsTask()));
+            }
         }
     }
 
@@ -158,7 +167,7 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
         ArrivalRun Measure(int rate)
         {
             double[] before = Array.ConvertAll(processes, ProcessUsage.CpuSecondsOf);
-            ArrivalRun run = ArrivalRun.Measure(request, rate, duration, stopsEarly: rates.Length == 0);
+            ArrivalRun run = ArrivalRun.Measure(request, rate, duration, hold, stopsEarly: rates.Length == 0);
             IEnumerable<string> cpu = processes.Select((process, i) => Table.Rounded(ProcessUsage.CpuSecondsOf(process) - before[i]));
             Console.WriteLine($"{string.Join(", ", row)}, {rate}/s: p50 {run.P50:0} ms, p99 {run.P99:0} ms, served {run.Throughput:0}/s, "
                 + $"CPU seconds of the client and servers {string.Join(' ', cpu)}, {run.Failed} failed. {run.FirstError}");
@@ -174,6 +183,13 @@ internal sealed class ArrivalsCommand(string[] calls, int[] rates, int instances
             () => rates.Length == 0 ? [Search(Measure)] : Array.ConvertAll(rates, Measure),
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         foreach (ArrivalRun run in runs)
-            _table.Add([.. row, Table.Number(run.Rate), Table.Rounded(run.P50), Table.Rounded(run.P99), $"{run.Failed}"]);
+        {
+            _hasFailed |= run.Failed > 0;
+            _table.Add(
+            [
+                .. row, Table.Number(run.Rate), Table.Rounded(run.P50), Table.Rounded(run.P99), $"{run.Failed}",
+                Table.Rounded(run.Allocated), Table.Rounded(run.Cpu.TotalMicroseconds),
+            ]);
+        }
     }
 }

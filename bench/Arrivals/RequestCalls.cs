@@ -11,11 +11,33 @@ internal static class RequestCalls
     public const string Lock = "lock";
 
     public static readonly string[] Names =
-        [Lock, "confirm", "read-lock", "semaphore", "composite", "read", "linearizable", "write", "sync-write", "counter", "queue", "cache", "update"];
+    [
+        Lock, "confirm", "read-lock", "semaphore", "one-semaphore", "composite",
+        "read", "linearizable", "write", "sync-write", "counter", "queue", "cache", "update",
+    ];
 
     private static readonly byte[] Data = new byte[100];
 
-    public static async Task<Func<long, Task>> PrepareAsync(string name, IServiceProvider services)
+    public static ServiceProvider Connect(string address, string authoritiesFile, string certificateFile) => new ServiceCollection()
+        .AddCoordination(options =>
+        {
+            options.ConnectionString = address;
+            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, authoritiesFile, certificateFile);
+        })
+        .AddCacheInvalidation("/invalidation").AddLocks().Services.BuildServiceProvider();
+
+    /// <summary>Holds a lock during the load. It stands for the application's leadership, which no load may cost it.</summary>
+    public static async Task LeadAsync(IServiceProvider services, Func<Task> load)
+    {
+        await using IDistributedLockHandle leadership = await services.GetRequiredService<ICoordinationClient>().CreateLock("/leader").AcquireAsync();
+        await load();
+        if (!await leadership.ConfirmAsync())
+            throw new InvalidOperationException("The application lost its session.");
+    }
+
+    /// <param name="hold">How long a request keeps its lock or lease.</param>
+    /// <param name="timeout">How long a request waits for it, or null for no limit.</param>
+    public static async Task<Func<long, Task>> PrepareAsync(string name, IServiceProvider services, TimeSpan hold, TimeSpan? timeout)
     {
         ICoordinationClient client = services.GetRequiredService<ICoordinationClient>();
         IDistributedLockProvider locks = services.GetRequiredService<IDistributedLockProvider>();
@@ -23,11 +45,12 @@ internal static class RequestCalls
         await client.CreateCounter(path).SetAsync(0);
         return name switch
         {
-            Lock => id => ReleaseAsync(locks.CreateLock($"orders/{id}").AcquireAsync()),
-            "confirm" => id => ConfirmAsync(locks.CreateLock($"orders/{id}")),
-            "read-lock" => _ => ReleaseAsync(locks.CreateReaderWriterLock("catalog").AcquireReadLockAsync()),
-            "semaphore" => id => ReleaseAsync(locks.CreateSemaphore($"tenants/{id}", 10).AcquireAsync()),
-            "composite" => id => ReleaseAsync(locks.CreateCompositeLock([$"from/{id}", $"to/{id}"]).AcquireAsync()),
+            Lock => id => HoldAsync(locks.CreateLock($"orders/{id}").AcquireAsync(timeout), hold),
+            "confirm" => id => ConfirmAsync(locks.CreateLock($"orders/{id}").AcquireAsync(timeout), hold),
+            "read-lock" => _ => HoldAsync(locks.CreateReaderWriterLock("catalog").AcquireReadLockAsync(timeout), hold),
+            "semaphore" => id => HoldAsync(locks.CreateSemaphore($"tenants/{id}", 10).AcquireAsync(timeout), hold),
+            "one-semaphore" => _ => HoldAsync(locks.CreateSemaphore("backend", 500).AcquireAsync(timeout), hold),
+            "composite" => id => HoldAsync(locks.CreateCompositeLock([$"from/{id}", $"to/{id}"]).AcquireAsync(timeout), hold),
             "read" => _ => client.TryGetAsync(path).AsTask(),
             "linearizable" => _ => client.TryGetLinearizableAsync(path).AsTask(),
             "write" => _ => client.SetAsync(path, Data, expectedVersion: null).AsTask(),
@@ -40,14 +63,19 @@ internal static class RequestCalls
         };
     }
 
-    public static async Task ReleaseAsync<T>(ValueTask<T> acquiring)
-        where T : IAsyncDisposable => await (await acquiring).DisposeAsync();
+    public static async Task HoldAsync<T>(ValueTask<T> acquiring, TimeSpan hold)
+        where T : IAsyncDisposable
+    {
+        await using (await acquiring)
+            await Task.Delay(hold);
+    }
 
     private static Func<long, Task> Update(ISharedValue<long> value) => _ => value.UpdateAsync(static count => count + 1).AsTask();
 
-    private static async Task ConfirmAsync(IDistributedLock distributedLock)
+    private static async Task ConfirmAsync(ValueTask<IDistributedLockHandle> acquiring, TimeSpan hold)
     {
-        await using IDistributedLockHandle handle = await distributedLock.AcquireAsync();
+        await using IDistributedLockHandle handle = await acquiring;
+        await Task.Delay(hold);
         if (!await handle.ConfirmAsync())
             throw new InvalidOperationException("The lock was lost.");
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 using Coordination.Client;
@@ -14,6 +15,7 @@ internal static class RushCommand
 {
     private const int Few = 30;
     private const int Many = 3000;
+    private const string PlainLock = "A lock, held for 10 ms";
 
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
@@ -21,7 +23,7 @@ internal static class RushCommand
     private static readonly Row[] Rows =
     [
         new("A semaphore of 10, held for 100 ms", HoldMs: 100, Wait, TrySemaphoreAsync, TrySemaphoreAsync),
-        new("A lock, held for 10 ms", HoldMs: 10, Wait, TryLockAsync, TryLockAsync),
+        new(PlainLock, HoldMs: 10, Wait, TryLockAsync, TryLockAsync),
         new("The semaphore, steady arrivals", HoldMs: 100, Wait, TrySemaphoreAsync, OnRedis: null, IsSteady: true),
         new("The lock, steady arrivals", HoldMs: 10, Wait, TryLockAsync, OnRedis: null, IsSteady: true),
         new("A write lock, held for 10 ms", HoldMs: 10, Wait,
@@ -31,6 +33,10 @@ internal static class RushCommand
             static async (client, name, wait) => await client.CreateSemaphore(name, 10).TryAcquireAsync(3, wait), OnRedis: null),
         new("The semaphore without waiting", HoldMs: 100, TimeSpan.Zero, TrySemaphoreAsync, TrySemaphoreAsync),
         new("The lock without waiting", HoldMs: 10, TimeSpan.Zero, TryLockAsync, TryLockAsync),
+        new("The lock without a timeout, canceled after 1 s", HoldMs: 10, Wait,
+            static (client, name, wait) => UntilCanceledAsync(token => client.CreateLock(name).AcquireAsync(token), wait),
+            static (redis, name, wait) => UntilCanceledAsync(token => new RedisDistributedLock(name, redis).AcquireAsync(null, token), wait),
+            HasTarget: false),
     ];
 
     private delegate Task<IAsyncDisposable?> Attempt<in TClient>(TClient client, string name, TimeSpan wait);
@@ -41,11 +47,12 @@ internal static class RushCommand
         Option<string[]> only = CommonOptions.Only();
         var delay = new Option<double>("--delay") { Description = "Milliseconds to add to each of the members' fsyncs." };
         var noRedis = new Option<bool>("--no-redis") { Description = "Measure only Coordination." };
+        Option<string?> beside = SdkBuild.BesideOption();
         Option<bool> jit = CommonOptions.Jit();
         Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("rush", "Measure a lock or semaphore that thousands of callers want.")
         {
-            seconds, only, delay, noRedis, jit, markdown,
+            seconds, only, delay, noRedis, beside, jit, markdown,
         };
         command.SetAction(async (arguments, _) =>
         {
@@ -57,7 +64,8 @@ internal static class RushCommand
                 .Select(row => arguments.GetValue(noRedis) ? row with { OnRedis = null } : row);
             using InitEnsemble ensemble = InitEnsemble.Coordination(TimeSpan.FromMilliseconds(arguments.GetValue(delay)));
             ensemble.AwaitLeader();
-            (Table table, bool isMet) = await MeasureAsync(ensemble, [.. rows], TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+            (Table table, bool isMet) = await MeasureAsync(
+                ensemble, SdkBuild.CurrentAnd(arguments.GetValue(beside)), [.. rows], TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             table.Show();
             if (arguments.GetValue(markdown))
                 BenchmarkPage.Replace("rush", $"One run of {arguments.GetValue(seconds)} s for each figure.", table);
@@ -66,28 +74,38 @@ internal static class RushCommand
         return command;
     }
 
-    private static async Task<(Table Table, bool IsMet)> MeasureAsync(InitEnsemble ensemble, Row[] rows, TimeSpan duration)
+    private static async Task<(Table Table, bool IsMet)> MeasureAsync(InitEnsemble ensemble, SdkBuild[] sdks, Row[] rows, TimeSpan duration)
     {
         using ServerProcess redis = PeerServers.Redis(isDurable: false);
         ConnectionMultiplexer[] connections =
             await Task.WhenAll(ensemble.Servers.Select(_ => ConnectionMultiplexer.ConnectAsync(redis.EndPoint.ToString())));
-        CoordinationClient[] clients = [.. ensemble.Servers.Select(ensemble.Connect)];
+        Dictionary<SdkBuild, IAsyncDisposable[]> clients = sdks.ToDictionary(static sdk => sdk, sdk => ensemble.Servers
+            .Select(server => sdk.Bind(Connect)(server.EndPoint.ToString(), ensemble.AuthoritiesFile, ensemble.CertificateFile)).ToArray());
         var table = new Table(
             "Grants per second", "Workload", "System", "30 callers", "3,000 callers", "Kept",
             "Longest call, ms", "Unrelated lock, ms", Table.MetColumn);
         bool isMet = true;
 
         // Warm up with a small rush, which leaves a core free for tiered compilation.
-        await Task.WhenAll(rows.Select(row =>
-            RunAsync(clients, row with { Wait = row.Wait / 2 }, row.OnSdk, TryLockAsync, Many / 10 / Math.Min(rows.Length, 3), 15 * Wait)));
+        foreach (SdkBuild sdk in sdks)
+        {
+            await Task.WhenAll(rows.Select(row => RunAsync(
+                clients[sdk], row with { Wait = row.Wait / 2 }, On(sdk, row.Title), On(sdk, PlainLock), Many / 10 / Math.Min(rows.Length, 3), 15 * Wait)));
+        }
+
         foreach (Row row in rows)
         {
-            isMet &= await AddAsync(KnownServers.CoordinationName, clients, row, row.OnSdk, TryLockAsync);
+            foreach (SdkBuild sdk in sdks)
+            {
+                bool holds = await AddAsync(sdk.NameOn(KnownServers.CoordinationName), clients[sdk], row, On(sdk, row.Title), On(sdk, PlainLock));
+                isMet &= holds || !row.HasTarget || !sdk.IsCurrent;
+            }
+
             if (row.OnRedis is { } onRedis)
                 await AddAsync<IDatabase>(redis.Name, [.. connections.Select(static c => c.GetDatabase())], row, onRedis, TryLockAsync);
         }
 
-        foreach (IAsyncDisposable client in clients.Concat<IAsyncDisposable>(connections))
+        foreach (IAsyncDisposable client in clients.Values.SelectMany(static all => all).Concat(connections))
             await client.DisposeAsync();
         return (table, isMet);
 
@@ -99,7 +117,7 @@ internal static class RushCommand
             bool holds = kept >= 0.8 && many.UnrelatedMs < 250;
             table.Add(
                 row.Title, system, Table.Rounded(few.PerSecond), Table.Rounded(many.PerSecond), Table.Percent(kept),
-                Table.Rounded(many.LongestMs), Table.Rounded(many.UnrelatedMs), holds ? "yes" : "NO");
+                Table.Rounded(many.LongestMs), Table.Rounded(many.UnrelatedMs), !row.HasTarget ? "" : holds ? "yes" : "NO");
             return holds;
         }
     }
@@ -144,6 +162,32 @@ internal static class RushCommand
         }
     }
 
+    [SuppressMessage("Performance", "CA1859:Use concrete types when possible", Justification = "Each SDK has its own client type.")]
+    private static IAsyncDisposable Connect(string address, string authoritiesFile, string certificateFile) => CoordinationClient.Create(
+        address, options => (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, authoritiesFile, certificateFile));
+
+    private static Attempt<IAsyncDisposable> On(SdkBuild sdk, string title) => sdk.Bind(AttemptOf)(title).Invoke;
+
+    private static Func<IAsyncDisposable, string, TimeSpan, Task<IAsyncDisposable?>> AttemptOf(string title)
+    {
+        Row row = Rows.Single(row => row.Title == title);
+        return (client, name, wait) => row.OnSdk((CoordinationClient)client, name, wait);
+    }
+
+    private static async Task<IAsyncDisposable?> UntilCanceledAsync<T>(Func<CancellationToken, ValueTask<T>> acquire, TimeSpan wait)
+        where T : IAsyncDisposable
+    {
+        using var request = new CancellationTokenSource(wait);
+        try
+        {
+            return await acquire(request.Token);
+        }
+        catch (OperationCanceledException) when (request.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
     private static async Task<IAsyncDisposable?> TryLockAsync(CoordinationClient client, string name, TimeSpan wait) =>
         await client.CreateLock(name).TryAcquireAsync(wait);
 
@@ -165,7 +209,8 @@ internal static class RushCommand
 
     /// <summary>A workload. Its callers start at once or, if it is steady, spread evenly over one timeout.</summary>
     private sealed record Row(
-        string Title, int HoldMs, TimeSpan Wait, Attempt<CoordinationClient> OnSdk, Attempt<IDatabase>? OnRedis, bool IsSteady = false);
+        string Title, int HoldMs, TimeSpan Wait, Attempt<CoordinationClient> OnSdk, Attempt<IDatabase>? OnRedis, bool IsSteady = false,
+        bool HasTarget = true);
 
     private sealed record Result(double PerSecond, double LongestMs, double UnrelatedMs);
 }

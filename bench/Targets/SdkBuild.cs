@@ -1,0 +1,58 @@
+using System.CommandLine;
+using System.Reflection;
+using System.Runtime.Loader;
+
+namespace Coordination.Bench.Targets;
+
+/// <summary>
+/// The current SDK or a released one. A release is loaded with a second copy of the benchmark, so that both can take turns on the same servers.
+/// </summary>
+internal sealed class SdkBuild
+{
+    private readonly string? _release;
+    private readonly Assembly _benchmark = typeof(SdkBuild).Assembly;
+
+    private SdkBuild(string? release)
+    {
+        _release = release;
+        if (release is not null)
+            _benchmark = new ReleaseContext(FolderOf(release)).LoadFromAssemblyPath(_benchmark.Location);
+    }
+
+    public bool IsCurrent => _release is null;
+
+    public static Option<string?> BesideOption()
+    {
+        var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.5.0." };
+        option.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), "Coordination.Recipes.dll")))
+                result.AddError($"Release {release} is not built. Run eng/build-release.sh {release} first.");
+        });
+        return option;
+    }
+
+    public static SdkBuild[] CurrentAnd(string? release) => release is null ? [new(null)] : [new(null), new(release)];
+
+    public string NameOn(string servers) => IsCurrent ? servers : $"{servers}, SDK {_release}";
+
+    /// <summary>Returns a static method as it runs on this SDK. Its signature must have no type of the SDK or the benchmark.</summary>
+    public T Bind<T>(T method)
+        where T : Delegate => ((MethodInfo)_benchmark.ManifestModule.ResolveMethod(method.Method.MetadataToken)!).CreateDelegate<T>();
+
+    private static string FolderOf(string release) => Path.Combine(KnownServers.RepositoryRoot(), "artifacts", "release", release, "Recipes");
+
+    private sealed class ReleaseContext(string folder) : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName assemblyName)
+        {
+            string file = $"{assemblyName.Name}.dll";
+            if (!file.StartsWith("Coordination.", StringComparison.Ordinal))
+                return null;
+
+            // The folder has no integrations, so the current ones run on the released SDK.
+            string released = Path.Combine(folder, file);
+            return LoadFromAssemblyPath(File.Exists(released) ? released : Path.Combine(AppContext.BaseDirectory, file));
+        }
+    }
+}
