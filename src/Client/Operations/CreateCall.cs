@@ -38,10 +38,10 @@ internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath
 /// Lists the parent's children directly after a create. The listing is useless without the create, so it is never resent. If the create
 /// fails, the caller stops waiting for the listing, which could otherwise still be queued for a connection.
 /// </summary>
-internal sealed class SiblingsCall(string serverPath, ZnodePath path) : Call<GetChildren2Request, GetChildren2Response>(
+internal sealed class SiblingsCall(string serverPath, ZnodePath path) : Call<GetChildren2Request, Listing>(
     OpCode.GetChildren2, DisconnectRule.OutcomeUnknown, new(serverPath, Watch: false), path)
 {
-    private static readonly Reply<GetChildren2Response> None = new(ErrorCode.NoNode, default!, TimesSent: 0);
+    private static readonly Reply<Listing> None = new(ErrorCode.NoNode, default!, TimesSent: 0);
 
     /// <summary>Completes this call without a result, because the create has failed.</summary>
     public void Skip() => Release(None);

@@ -110,7 +110,7 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
         operations.Loop.Send([.. reads]);
         await SendAsync(Requests.Exists("/", ZnodePath.Root), cancellationToken);
 
-        List<OwnedParent> empty = [];
+        List<OwnedParent> empty = new(batch.Count);
         for (int i = 0; i < reads.Length; i++)
         {
             if (reads[i].Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.NoAuth && Parents.ShouldDelete(batch[i], reads[i].Stat, now))

@@ -26,11 +26,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
     {
         ClientTime time = operations.Loop.Time;
         long began = time.Timeouts.GetTimestamp();
-
-        // A counter would be cheaper than a new UUID, but processes cloned from one snapshot would then delete each other's znodes.
-        string prefix = $"_c_{Guid.NewGuid():D}-";
-        ZnodePath parent = path.Parent;
-        ZnodePath named = parent.Child(prefix + path.Name);
+        ZnodePath named = WithUuid(path);
         bool mayExist = false;
         try
         {
@@ -38,7 +34,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
             {
                 try
                 {
-                    if (mayExist && await FindAsync(parent, prefix, data, options, cancellationToken) is { } found)
+                    if (mayExist && await FindAsync(path.Parent, PrefixOf(named), data, options, cancellationToken) is { } found)
                         return found;
 
                     bool mayExistAlready = mayExist;
@@ -64,7 +60,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     mayExist = false;
                     if (reply.Error != ErrorCode.NoNode || !operations.CreatesParentOf(named, options) || attempt == MaxAttempts)
                         throw ServerErrors.OfCreate(reply.Error, options, named, operations.CreatesParentOf(named, options));
-                    await parents.EnsureAsync(parent, options, cancellationToken);
+                    await parents.EnsureAsync(path.Parent, options, cancellationToken);
                 }
                 catch (Exception e) when (ServerErrors.IsTransient(e) && attempt < MaxAttempts && time.Timeouts.GetElapsedTime(began) < retryLimit)
                 {
@@ -77,10 +73,22 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
         catch (Exception)
         {
             if (mayExist)
-                deletes.Find(parent, prefix);
+                deletes.Find(path.Parent, PrefixOf(named));
             throw;
         }
     }
+
+    // A counter would be cheaper than a new UUID, but processes cloned from one snapshot would then delete each other's znodes.
+    private static ZnodePath WithUuid(ZnodePath path)
+    {
+        if (path.IsRoot)
+            throw new InvalidOperationException("The root path has no parent.");
+
+        int name = path.Value.LastIndexOf('/') + 1;
+        return new($"{path.Value.AsSpan(0, name)}_c_{Guid.NewGuid():D}-{path.Value.AsSpan(name)}");
+    }
+
+    private static string PrefixOf(ZnodePath named) => named.Name[..PrefixLength];
 
     private async ValueTask<Znode?> FindAsync(ZnodePath parent, string prefix, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {

@@ -48,7 +48,7 @@ internal static class Requests
     public static Call<GetDataRequest, GetDataResponse> Get(string serverPath, ZnodePath path) =>
         new(OpCode.GetData, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
-    public static Call<GetChildren2Request, GetChildren2Response> Children(string serverPath, ZnodePath path) =>
+    public static Call<GetChildren2Request, Listing> Children(string serverPath, ZnodePath path) =>
         new(OpCode.GetChildren2, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
     public static Call<GetAllChildrenNumberRequest, GetAllChildrenNumberResponse> CountDescendants(string serverPath, ZnodePath path) =>

@@ -35,7 +35,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
     /// <summary>
     /// Makes one create attempt. The options can add creates of temporary parents before it, and a sibling listing after it.
     /// </summary>
-    public async ValueTask<CreateOutcome> CreateOnceAsync(
+    public async Task<CreateOutcome> CreateOnceAsync(
         ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
     {
         if (CreatesParentOf(path, options))
@@ -50,14 +50,15 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
-        ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, expected, group);
+        Task<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, expected, group);
 
         // The listing's response arrives last, so awaiting it first needs only one thread wake-up.
-        ZnodeChildren? siblings = list is null ? null : await TryListAsync(list, parent);
+        if (list is not null)
+            await ((Task)list.Task).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         Reply<Create2Response> reply = await creating;
         if (kept is not null)
             Parents.ChildAnswered(parent, reply.Error, loop.Time.Milliseconds);
-        return new(reply, siblings);
+        return new(reply, SiblingsOf(list, parent));
     }
 
     public ValueTask<Znode?> TryGetAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -97,14 +98,14 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
 
     public async ValueTask<ZnodeChildren> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken)
     {
-        Reply<GetChildren2Response> reply =
+        Reply<Listing> reply =
             await SendAsync("children", path, Requests.Children(paths.ToServer(path), path), cancellationToken);
         if (IsMissingChroot(reply.Error, path))
             return new(path, [], default);
         if (reply.Error != ErrorCode.Ok)
             throw ServerErrors.Of(reply.Error, "children", path);
 
-        return new(path, SortedNames(reply.Body.Children), reply.Body.Stat);
+        return reply.Body.ToChildren(path);
     }
 
     public async ValueTask<ZnodeStat> SetAsync(ZnodePath path, byte[] data, int? expectedVersion, CancellationToken cancellationToken)
@@ -191,7 +192,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return reply.Error == ErrorCode.Ok ? reply.Body : throw ServerErrors.Of(reply.Error, "transaction", ZnodePath.Root);
     }
 
-    public ValueTask<Reply<TResponse>> SendAsync<TRequest, TResponse>(
+    public Task<Reply<TResponse>> SendAsync<TRequest, TResponse>(
         string operation, ZnodePath path, Call<TRequest, TResponse> call, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
         where TRequest : IJuteRecord<TRequest>
         where TResponse : IJuteRecord<TResponse>
@@ -248,19 +249,9 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return true;
     }
 
-    private static async ValueTask<ZnodeChildren?> TryListAsync(SiblingsCall list, ZnodePath path)
-    {
-        try
-        {
-            Reply<GetChildren2Response> reply = await list.Task;
-            return reply.Error == ErrorCode.Ok ? new(path, SortedNames(reply.Body.Children), reply.Body.Stat) : null;
-        }
-        catch (Exception e) when (e is CoordinationException or OperationCanceledException or ObjectDisposedException)
-        {
-            // Ignore a failed listing: it is optional, and must not hide the result of the create.
-            return null;
-        }
-    }
+    // A failed listing is ignored: it is optional, and must not hide the result of the create.
+    private static ZnodeChildren? SiblingsOf(SiblingsCall? list, ZnodePath parent) =>
+        list?.Task is { IsCompletedSuccessfully: true, Result: { Error: ErrorCode.Ok } reply } ? reply.Body.ToChildren(parent) : null;
 
     // A resent reconfiguration may be rejected although its first attempt succeeded. Other writes are checked before they are resent,
     // but follow the same rule, so that a rejection after a lost connection always tells the caller to read the current state.
@@ -357,16 +348,16 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
             loop.Send(group);
     }
 
-    private ValueTask<Reply<T>> MeasureAsync<T>(
+    private Task<Reply<T>> MeasureAsync<T>(
         string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> response, ExpectedErrors expected, PendingRequest[]? group = null)
     {
         if (!IsObserved)
         {
             Send(request, group);
-            return new(response);
+            return response;
         }
 
-        return new(ObserveAsync(operation, path, request, response, expected, group));
+        return ObserveAsync(operation, path, request, response, expected, group);
     }
 
     private async Task<Reply<T>> ObserveAsync<T>(

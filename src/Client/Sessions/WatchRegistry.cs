@@ -116,6 +116,8 @@ internal sealed class WatchRegistry
             Fire(_data, path, type, path);
         if (type is WatchEventType.NodeChildrenChanged or WatchEventType.NodeDeleted)
             Fire(_children, path, type, path);
+        if (_recursive.Count == 0)
+            return;
         if (type == WatchEventType.NodeChildrenChanged || path.Length <= 1)
         {
             if (path.Length <= 1 && type != WatchEventType.NodeChildrenChanged)

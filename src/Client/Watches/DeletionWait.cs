@@ -102,8 +102,8 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         try
         {
             // Store the czxid under the I/O lock, so that a delete event that directly follows the response is not ignored.
-            return await reads.GetPresentAsync(path, cancellationToken, found => _czxid ??= found.Stat.Czxid) is { } znode
-                && znode.Stat.Czxid == _czxid;
+            Reply<GetDataResponse> reply = await reads.SendGetAsync(path, found => _czxid ??= found.Stat.Czxid, cancellationToken);
+            return WatchedReads.IsPresent(reply.Error, path) && reply.Body.Stat.Czxid == _czxid;
         }
         catch (ConnectionUnavailableException)
         {

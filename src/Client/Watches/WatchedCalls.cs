@@ -87,9 +87,16 @@ internal sealed class WatchedReads(ZnodeOperations operations)
     }
 
     /// <summary>Reads a znode, and sets a data watch only if it exists.</summary>
-    /// <param name="found">Receives the response under the I/O lock if the znode exists.</param>
     /// <returns>The znode, or null.</returns>
-    public async ValueTask<Znode?> GetPresentAsync(ZnodePath path, CancellationToken cancellationToken, Action<GetDataResponse>? found = null)
+    public async ValueTask<Znode?> GetPresentAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        Reply<GetDataResponse> reply = await SendGetAsync(path, found: null, cancellationToken);
+        return IsPresent(reply.Error, path) ? new(path, reply.Body.Data, reply.Body.Stat) : null;
+    }
+
+    /// <summary>Sends the read of <see cref="GetPresentAsync"/>. Pass its error code to <see cref="IsPresent"/>.</summary>
+    /// <param name="found">Receives the response under the I/O lock if the znode exists.</param>
+    public Task<Reply<GetDataResponse>> SendGetAsync(ZnodePath path, Action<GetDataResponse>? found, CancellationToken cancellationToken)
     {
         string serverPath = operations.Paths.ToServer(path);
         var get = new WatchedCall<GetDataRequest, GetDataResponse>(
@@ -97,25 +104,26 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         {
             Found = found,
         };
-        Reply<GetDataResponse> reply = await operations.SendAsync("get", path, get, cancellationToken, ExpectedErrors.Absent);
-        return reply.Error switch
-        {
-            ErrorCode.Ok => new(path, reply.Body.Data, reply.Body.Stat),
-            ErrorCode.NoNode => null,
-            _ => throw ServerErrors.Of(reply.Error, "get", path),
-        };
+        return operations.SendAsync("get", path, get, cancellationToken, ExpectedErrors.Absent);
     }
+
+    public static bool IsPresent(ErrorCode error, ZnodePath path) => error switch
+    {
+        ErrorCode.Ok => true,
+        ErrorCode.NoNode => false,
+        _ => throw ServerErrors.Of(error, "get", path),
+    };
 
     /// <summary>Lists children and sets a child watch. Returns null and sets no watch if the parent is absent.</summary>
     public async ValueTask<ZnodeChildren?> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         string serverPath = operations.Paths.ToServer(path);
-        var call = new WatchedCall<GetChildren2Request, GetChildren2Response>(
+        var call = new WatchedCall<GetChildren2Request, Listing>(
             Loop, OpCode.GetChildren2, WatchKind.Children, serverPath, static (at, watch) => new(at, watch), path);
-        Reply<GetChildren2Response> reply = await operations.SendAsync("children", path, call, cancellationToken, ExpectedErrors.Absent);
+        Reply<Listing> reply = await operations.SendAsync("children", path, call, cancellationToken, ExpectedErrors.Absent);
         return reply.Error switch
         {
-            ErrorCode.Ok => new(path, ZnodeOperations.SortedNames(reply.Body.Children), reply.Body.Stat),
+            ErrorCode.Ok => reply.Body.ToChildren(path),
             ErrorCode.NoNode => null,
             _ => throw ServerErrors.Of(reply.Error, "children", path),
         };
