@@ -13,7 +13,7 @@ public static class LockExtensions
     /// <returns>The lock.</returns>
     public static IDistributedReaderWriterLock CreateReaderWriterLock(
         this ICoordinationClient client, ZnodePath path, LockOptions? options = null) =>
-        new DistributedReaderWriterLock(RecipeContext.Of(client), path.Value, path, options ?? new LockOptions());
+        new DistributedReaderWriterLock(RecipeContext.SharedBy(client), path.Value, path, options ?? new LockOptions());
 
     /// <summary>Creates a semaphore.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
@@ -25,7 +25,7 @@ public static class LockExtensions
     /// <returns>The semaphore.</returns>
     public static IDistributedSemaphore CreateSemaphore(
         this ICoordinationClient client, ZnodePath path, int maxCount, LockOptions? options = null) =>
-        new DistributedSemaphore(RecipeContext.Of(client), path.Value, path, maxCount, options ?? new LockOptions());
+        new DistributedSemaphore(RecipeContext.SharedBy(client), path.Value, path, maxCount, options ?? new LockOptions());
 
     /// <summary>Creates a composite lock, which acquires either all of the specified locks or none of them.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
@@ -36,7 +36,7 @@ public static class LockExtensions
         this ICoordinationClient client, IReadOnlyList<ZnodePath> paths, LockOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(paths);
-        var context = RecipeContext.Of(client);
+        var context = RecipeContext.SharedBy(client);
         options ??= new();
         return new DistributedCompositeLock(context, [.. paths.Select(path => new DistributedLock(context, path.Value, path, options))]);
     }

@@ -12,7 +12,7 @@ public static class RecipeExtensions
     /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The lock.</returns>
     public static IDistributedLock CreateLock(this ICoordinationClient client, ZnodePath path, LockOptions? options = null) =>
-        new DistributedLock(RecipeContext.Of(client), path.Value, path, options ?? new LockOptions());
+        new DistributedLock(RecipeContext.SharedBy(client), path.Value, path, options ?? new LockOptions());
 
     /// <summary>Creates an election participant.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>

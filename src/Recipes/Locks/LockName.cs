@@ -12,6 +12,12 @@ internal static class LockName
     public static ZnodePath ToPath(ZnodePath basePath, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+
+        // Most names need no encoding.
+        string joined = basePath.IsRoot ? "/" + name : basePath.Value + "/" + name;
+        if (!name.Contains('%', StringComparison.Ordinal) && ZnodePath.TryParse(joined, provider: null, out ZnodePath plain))
+            return plain;
+
         ZnodePath path = basePath;
         foreach (string level in name.Split('/'))
             path /= Encode(level);

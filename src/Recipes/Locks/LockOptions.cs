@@ -75,7 +75,7 @@ public sealed class LockOptions
     internal ContenderQueue ToQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind) =>
         new(context, path, rules, kind) { TemporaryParentsUnder = TemporaryParentsOf(path), RejectsIncompatible = RejectIncompatibleContenders };
 
-    internal ContenderIdentity ToIdentity(RecipeContext context) => new(Identity ?? context.LockIdentity);
+    internal ContenderIdentity ToIdentity(RecipeContext context) => Identity is null ? context.LockIdentity : new(Identity);
 
     internal static string? HoldTimeViolation(TimeSpan? time) => time <= TimeSpan.Zero || time > LongestHoldTime
         ? Invariant($"{nameof(MaximumHoldTime)} must be positive and at most {LongestHoldTime.Days} days, ")

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Client;
 
 namespace Coordination.Recipes;
@@ -6,15 +7,17 @@ namespace Coordination.Recipes;
 /// Limits how long disposal waits for the server to delete a znode. It normally waits until the session is lost. During host shutdown, all
 /// recipes of the client share a limit of two seconds, because process managers kill a host that stops slowly.
 /// </summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer.")]
 internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
 {
     private static readonly TimeSpan AtShutdown = TimeSpan.FromSeconds(2);
 
-    private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    // Not a task, which would search a list of all pending waits whenever one of them ends.
+    private readonly CancellationTokenSource _stopping = new();
     private volatile Task _overdue = Task.CompletedTask;
 
     /// <summary>Applies the two-second shutdown limit to all current and future waits.</summary>
-    public void BeginShutdown() => _stopping.TrySetResult();
+    public void BeginShutdown() => _ = _stopping.CancelAsync();
 
     /// <summary>Waits for a cleanup, at most until the current session is lost. Never fails.</summary>
     public Task WaitAsync(Task cleanup) => WaitAsync(cleanup, client.Session.Lost);
@@ -22,8 +25,9 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
     /// <summary>Waits for a cleanup and never fails. If the wait ends first, the cleanup continues in the background.</summary>
     public async Task WaitAsync(Task cleanup, CancellationToken giveUp)
     {
-        Task wait = ObserveAsync(cleanup, giveUp);
-        await Task.WhenAny(wait, _stopping.Task);
+        Task wait = cleanup.WaitAsync(giveUp);
+        await wait.WaitAsync(_stopping.Token).ConfigureAwait(RetryRules.NoThrow);
+        wait = ObserveAsync(wait);
 
         // During shutdown, skip the wait if an earlier cleanup timed out and is still pending. Responses arrive in order, so this cleanup
         // cannot complete first.
@@ -35,6 +39,5 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
             _overdue = cleanup;
     }
 
-    private static async Task ObserveAsync(Task cleanup, CancellationToken giveUp) =>
-        await cleanup.WaitAsync(giveUp).ConfigureAwait(RetryRules.NoThrow);
+    private static async Task ObserveAsync(Task wait) => await wait.ConfigureAwait(RetryRules.NoThrow);
 }

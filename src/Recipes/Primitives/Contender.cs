@@ -10,6 +10,8 @@ namespace Coordination.Recipes;
 /// <param name="Data">The znode's data, which identifies its owner.</param>
 internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long Owner, ReadOnlyMemory<byte> Data)
 {
+    public ReadOnlySpan<char> Name => Path.Value.AsSpan(Path.Value.LastIndexOf('/') + 1);
+
     /// <summary>The contender's entry in the client's in-memory list of waiters for this path, or null if it is not in that list.</summary>
     public LocalWaiter? Waiter { get; init; }
 }

@@ -71,7 +71,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                 ? await new UnprefixedContenders(context).CreateAsync(unnumbered, data, options, cancellationToken)
                 : await context.Client.CreateAsync(unnumbered, data, options, cancellationToken);
 
-            bool numbered = ContenderName.TryGetSequence(znode.Path.Name, Kind.BaseName, out int sequence);
+            bool numbered = ContenderName.TryGetSequence(znode.Path.Value, Kind.BaseName, out int sequence);
             contender = new(znode.Path, sequence, znode.Stat.Czxid, znode.Stat.EphemeralOwner, data) { Waiter = waiter };
             if (!numbered || sequence is < 0 or int.MaxValue)
             {

@@ -59,7 +59,7 @@ internal sealed class QueueSnapshot
     /// Finds a contender's position. A znode with the same sequence number does not count as ahead: a writer that downgrades to a reader
     /// briefly has two such znodes.
     /// </summary>
-    public ContenderPlace Find(string name, int sequence, ContenderKind kind)
+    public ContenderPlace Find(ReadOnlySpan<char> name, int sequence, ContenderKind kind)
     {
         bool present = false;
         int ahead = 0;
@@ -67,7 +67,7 @@ internal sealed class QueueSnapshot
         int nearest = int.MinValue;
         foreach (QueueEntry entry in _entries)
         {
-            if (string.Equals(entry.Name, name, StringComparison.Ordinal))
+            if (name.SequenceEqual(entry.Name))
             {
                 present = true;
                 continue;

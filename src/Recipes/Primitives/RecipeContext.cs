@@ -15,12 +15,13 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>The default owner identity in a contender's data: the host name and process id.</summary>
     public static readonly string DefaultIdentity = Invariant($"{Environment.MachineName}/{Environment.ProcessId}");
 
-    private static readonly string ProgramIdentity = ContenderIdentity.WithApplication(DefaultIdentity, Assembly.GetEntryAssembly()?.GetName().Name);
+    private static readonly ContenderIdentity ProgramIdentity =
+        new(ContenderIdentity.WithApplication(DefaultIdentity, Assembly.GetEntryAssembly()?.GetName().Name));
 
     private static readonly ConditionalWeakTable<ICoordinationClient, RecipeContext> OfClients = [];
 
     /// <summary>The default data of a lock's contender: the default identity and the application's name.</summary>
-    public string LockIdentity { get; private init; } = ProgramIdentity;
+    public ContenderIdentity LockIdentity { get; private init; } = ProgramIdentity;
 
     public CleanupWait Cleanups { get; private init; } = new(Client, Time);
 
@@ -43,16 +44,18 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     /// <summary>Returns a context whose lock znodes store the given application name, or the entry assembly's if there is none.</summary>
     public RecipeContext ForApplication(string? name) =>
-        string.IsNullOrEmpty(name) ? this : this with { LockIdentity = ContenderIdentity.WithApplication(DefaultIdentity, name) };
+        string.IsNullOrEmpty(name) ? this : this with { LockIdentity = new(ContenderIdentity.WithApplication(DefaultIdentity, name)) };
 
     /// <summary>Returns a context with the client's logger, for a recipe that is constructed without dependency injection.</summary>
-    public static RecipeContext Of(ICoordinationClient client)
+    /// <remarks>Such recipes have no host, so each shuts down on its own.</remarks>
+    public static RecipeContext Of(ICoordinationClient client) => SharedBy(client) with { Cleanups = new(client, TimeProvider.System) };
+
+    /// <summary>Like <see cref="Of"/>, for a lock or semaphore. Those are created for each request, and never begin a shutdown.</summary>
+    public static RecipeContext SharedBy(ICoordinationClient client)
     {
         ArgumentNullException.ThrowIfNull(client);
 
-        // The recipes of a client share their reports, so that a warning is logged once. They have no host, so each shuts down on its own.
-        RecipeContext shared = OfClients.GetValue(
-            client, static c => new(c, CoordinationDiagnostics.GetLogger(c), RecipeMetrics.Shared, TimeProvider.System));
-        return shared with { Cleanups = new(client, shared.Time) };
+        // The recipes of a client share their reports, so that a warning is logged once.
+        return OfClients.GetValue(client, static c => new(c, CoordinationDiagnostics.GetLogger(c), RecipeMetrics.Shared, TimeProvider.System));
     }
 }

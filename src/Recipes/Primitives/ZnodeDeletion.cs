@@ -9,22 +9,31 @@ internal static class ZnodeDeletion
     /// <summary>Waits until an existing znode is deleted. Throttled reads are retried, so server overload does not end the wait.</summary>
     public static async Task WaitUntilLostAsync(this RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
     {
-        using BackgroundLoop loop = context.Loop($"Watching {path}");
-        while (true)
+        // Every lock that is held for a while waits here, and few of those waits ever fail.
+        BackgroundLoop? loop = null;
+        try
         {
-            try
+            while (true)
             {
-                await context.Client.WaitUntilDeletedAsync(path, cancellationToken);
-                return;
+                try
+                {
+                    await context.Client.WaitUntilDeletedAsync(path, cancellationToken);
+                    return;
+                }
+                catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp)
+                {
+                    await Task.Delay(RetryRules.RetryDelay, context.Time, cancellationToken);
+                }
+                catch (Exception e) when (RetryRules.IsUnexpected(e))
+                {
+                    loop ??= context.Loop($"Watching {path}");
+                    await loop.PauseAsync(e, cancellationToken);
+                }
             }
-            catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp)
-            {
-                await Task.Delay(RetryRules.RetryDelay, context.Time, cancellationToken);
-            }
-            catch (Exception e) when (RetryRules.IsUnexpected(e))
-            {
-                await loop.PauseAsync(e, cancellationToken);
-            }
+        }
+        finally
+        {
+            loop?.Dispose();
         }
     }
 

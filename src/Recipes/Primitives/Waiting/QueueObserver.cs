@@ -70,7 +70,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
 
         // A child that seems to block this contender may be the path of another lock, so the caller must verify it. For a lock, only the
         // nearest blocker needs that. For a semaphore, every child without Curator's _c_ prefix does.
-        ContenderPlace place = queue.Find(contender.Path.Name, contender.Sequence, kind);
+        ContenderPlace place = queue.Find(contender.Name, contender.Sequence, kind);
         string[] unverified = [];
         if (place.Ahead >= rules.Places)
             unverified = rules.Places == 1 ? [place.Nearest!] : [.. queue.Names.Where(static name => !ContenderName.IsProtected(name))];
@@ -93,7 +93,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
 
             IEnumerable<string> unseen = reader.Read(children.Names).Names.Where(name => !ContenderName.IsProtected(name) && seen.Add(name));
             await reader.CheckAsync([.. unseen], cancellationToken);
-            ContenderPlace place = reader.Read(children.Names).Find(contender.Path.Name, contender.Sequence, kind);
+            ContenderPlace place = reader.Read(children.Names).Find(contender.Name, contender.Sequence, kind);
             int leavers = Math.Max(0, place.Ahead - rules.Places + 1);
             if (place.IsPresent && leavers != last)
                 position.Report(last = leavers);
@@ -111,12 +111,17 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
         var own = new TaskCompletionSource<int?>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // The first check that this reader finds was sent before its timeout, and can miss a release.
-        for (bool isRecent = false; MayBeBlocked() && queue.ShareCheck(own.Task) is var check && check != own.Task; isRecent = true)
+        bool isRecent = false;
+        while (MayBeBlocked())
         {
+            Task<int?> check = queue.ShareCheck(own.Task);
+            if (check == own.Task)
+                break;
             if (await check.WaitAsync(cancellationToken) is not { } upTo)
                 break;
             if (isRecent && queue.TryFindBlocker(waiter, Math.Min(upTo, contender.Sequence), out string? writer) && writer is not null)
                 return new(new(IsPresent: true, Ahead: 1, writer), queue.First, ChangedBy: 0, ContenderName.IsProtected(writer) ? [] : [writer]);
+            isRecent = true;
         }
 
         try
