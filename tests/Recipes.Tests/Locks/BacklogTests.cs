@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
@@ -30,6 +31,37 @@ public sealed class BacklogTests : IAsyncDisposable
         Assert.InRange((await later).Stat.Czxid, tokens[EntryWindow.Size - 1], tokens[EntryWindow.Size]);
     }
 
+    [Fact]
+    public async Task A_backlog_that_is_older_than_the_operation_timeout_survives_a_short_outage()
+    {
+        FakeClient client = _fixture.NewClient();
+        var time = new FakeTimeProvider();
+        var locks = new DistributedLockProvider(RecipeContext.Of(client) with { Time = time }, new());
+        using var answers = new SemaphoreSlim(0);
+        var reconnected = new TaskCompletionSource();
+        var steps = new ConcurrentQueue<string>();
+        client.Before = (step, _, token) =>
+        {
+            steps.Enqueue(step);
+            return step switch { "create" => answers.WaitAsync(token), "exists" => reconnected.Task.WaitAsync(token), _ => Task.CompletedTask };
+        };
+        Task[] calls = [.. Enumerable.Range(0, EntryWindow.Size + 10).Select(i => locks.CreateLock($"{i}").AcquireAsync().AsTask())];
+        time.Advance(client.OperationTimeout);
+        answers.Release();
+        await RecipeFixture.UntilAsync(() => steps.Count(static step => step == "create") > EntryWindow.Size, "the backlog moves");
+
+        client.ConnectionProblem = "The server is down.";
+        answers.Release();
+        await RecipeFixture.UntilAsync(() => steps.Contains("exists", StringComparer.Ordinal), "the backlog waits for a server");
+        time.Advance(client.OperationTimeout / 2);
+        client.ConnectionProblem = null;
+        reconnected.SetResult();
+        answers.Release(calls.Length);
+
+        await Task.WhenAll(calls).WaitAsync(Hang.Limit);
+        Assert.Equal(calls.Length, client.Holds);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -40,7 +72,7 @@ public sealed class BacklogTests : IAsyncDisposable
         RecipeContext context = RecipeContext.Of(client) with { Time = time };
         var window = new EntryWindow();
         var answer = new TaskCompletionSource<bool>();
-        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => window.RunAsync(context, ZnodePath.Root, () => answer.Task, default, default))];
+        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => EnterAsync())];
         client.ConnectionProblem = isOutage ? "The server is down." : null;
         client.Before = static (_, _, token) => new TaskCompletionSource().Task.WaitAsync(token);
 
@@ -50,5 +82,12 @@ public sealed class BacklogTests : IAsyncDisposable
         await Task.WhenAny(Task.WhenAll(calls)).WaitAsync(Hang.Limit);
         Assert.Equal(isOutage ? EntryWindow.Size : Callers, calls.Count(static call => call.IsCompletedSuccessfully));
         Assert.All(calls.Where(static call => call.IsFaulted), static call => Assert.IsType<ConnectionUnavailableException>(call.Exception!.InnerException));
+
+        async Task EnterAsync()
+        {
+            using EntryWindow.Slot? slot = await window.TakeAsync(context, ZnodePath.Root, default, default);
+            slot!.Sent();
+            await answer.Task;
+        }
     }
 }
