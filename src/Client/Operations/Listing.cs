@@ -33,7 +33,7 @@ internal readonly struct Listing(string[] names, ZnodeStat stat) : IJuteRecord<L
     /// <summary>Sorts the names in place. The caller does this, so that it does not delay the I/O thread.</summary>
     public ZnodeChildren ToChildren(ZnodePath path)
     {
-        Array.Sort(names, StringComparer.Ordinal);
+        Array.Sort(names, string.CompareOrdinal);
         return new(path, names, stat);
     }
 

@@ -41,4 +41,10 @@ internal enum WaitOutcome
 
     /// <summary>The contender's znode was deleted or belongs to a session that has ended.</summary>
     Gone,
+
+    /// <summary>
+    /// The wait's token was canceled. Most callers of a busy semaphore leave its entry lock this way, and an exception would be thrown
+    /// again by every method that it passes.
+    /// </summary>
+    Canceled,
 }

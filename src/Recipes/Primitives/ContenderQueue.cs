@@ -109,13 +109,16 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         ContenderReader reader = Observer.NewReader();
         while (true)
         {
-            cancellationToken.ThrowIfCancellationRequested();
+            if (cancellationToken.IsCancellationRequested)
+                return WaitOutcome.Canceled;
             if (!IsOwned(contender))
                 return WaitOutcome.Gone;
 
             try
             {
-                QueueView queueView = known ?? await ReadQueueAsync(contender, reader, limit, acquisition, cancellationToken);
+                known ??= await ReadQueueAsync(contender, reader, limit, acquisition, cancellationToken);
+                if (known is not { } queueView)
+                    return WaitOutcome.Canceled;
                 known = null;
                 switch (Decide(queueView.Place, rules.Places, IsOwned(contender)))
                 {
@@ -205,7 +208,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>Waits until this client's earlier contenders have left, and then reads the contender's position from the server.</summary>
-    private async Task<QueueView> ReadQueueAsync(
+    /// <returns>Null if the wait was canceled.</returns>
+    private async Task<QueueView?> ReadQueueAsync(
         Contender contender, ContenderReader reader, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
     {
         if (contender.Waiter is not { Predecessor: not null } waiter || limit.HasElapsed)
@@ -214,6 +218,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         if (acquisition.WantsHolder && waiter.Queue.First is { } first)
             acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
         await waiter.WaitAsync(limit.Elapsed, cancellationToken);
+        if (cancellationToken.IsCancellationRequested)
+            return null;
 
         // Yield, so that the caller's code does not run inline in the predecessor's release or in a token's cancellation callback.
         return await Observer.ReadPositionAsync(contender, reader, cancellationToken)

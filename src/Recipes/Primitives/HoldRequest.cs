@@ -73,8 +73,10 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             failures = 0;
             call.HasEntered = true;
             Entered?.Invoke();
-            (Hold? hold, bool hasTimedOut) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
-            if (hold is not null || hasTimedOut)
+            (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
+            if (outcome == WaitOutcome.Canceled)
+                throw new OperationCanceledException(cancellationToken);
+            if (hold is not null || outcome == WaitOutcome.Behind)
             {
                 permit.HasAcquired = hold is not null;
                 return hold;
@@ -85,8 +87,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    /// <summary>Waits until the contender holds, times out or is gone. Unless it holds, its znode is deleted.</summary>
-    private async ValueTask<(Hold? Hold, bool HasTimedOut)> WaitAsync(
+    /// <summary>Waits until the contender holds, times out, is canceled or is gone. Unless it holds, its znode is deleted.</summary>
+    private async ValueTask<(Hold? Hold, WaitOutcome Outcome)> WaitAsync(
         QueueArrival arrival, ISessionReservation reservation, LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
         Contender contender = arrival.Contender;
@@ -108,7 +110,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
             if (sessionHold is not null)
                 hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
-            return (hold, outcome == WaitOutcome.Behind);
+            return (hold, outcome);
         }
         finally
         {
