@@ -60,7 +60,10 @@ public sealed class SharedCheckTests : IAsyncLifetime
     {
         TaskCompletionSource<int?>[] checks = [.. results.Select(static _ => new TaskCompletionSource<int?>(TaskCreationOptions.None))];
         Task checking = ShareInTurnAsync(checks);
-        Task<QueueView> position = _observer.ReadPositionAsync(_reader, _observer.NewReader(), CancellationToken.None);
+
+        // A task resumes only its first awaiter inline. With a cancelable token, the reader awaits a task of its own.
+        using var request = new CancellationTokenSource();
+        Task<QueueView> position = _observer.ReadPositionAsync(_reader, _observer.NewReader(), request.Token);
         foreach ((TaskCompletionSource<int?> check, int? result) in checks.Zip(results))
             check.SetResult(result);
         await checking;
