@@ -10,6 +10,8 @@ namespace Coordination.Recipes;
 /// <param name="Data">The znode's data, which identifies its owner.</param>
 internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long Owner, ReadOnlyMemory<byte> Data)
 {
+    public ReadOnlySpan<char> Name => Path.Value.AsSpan(Path.Value.LastIndexOf('/') + 1);
+
     /// <summary>The contender's entry in the client's in-memory list of waiters for this path, or null if it is not in that list.</summary>
     public LocalWaiter? Waiter { get; init; }
 }
@@ -39,4 +41,10 @@ internal enum WaitOutcome
 
     /// <summary>The contender's znode was deleted or belongs to a session that has ended.</summary>
     Gone,
+
+    /// <summary>
+    /// The wait's token was canceled. Most callers of a busy semaphore leave its entry lock this way, and an exception would be thrown
+    /// again by every method that it passes.
+    /// </summary>
+    Canceled,
 }
