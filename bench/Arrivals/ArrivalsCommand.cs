@@ -1,9 +1,13 @@
 using System.CommandLine;
+using System.Diagnostics;
+using Coordination.Bench.Etcd;
+using Coordination.Bench.Load;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Native;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 using Microsoft.Extensions.DependencyInjection;
+using StackExchange.Redis;
 
 namespace Coordination.Bench.Arrivals;
 
@@ -23,11 +27,11 @@ internal sealed class ArrivalsCommand(
     /// <summary>The search ends when the lowest rate that failed is at most this multiple of the highest rate that held.</summary>
     private const double Precision = 1.15;
 
-    private static readonly string[] Systems = ["coordination", "apache", "redis"];
+    private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis"];
 
     private readonly Table _table = new(
         "Requests that arrive at a fixed rate", "System", "Added to each fsync, ms", "Call", "Requests/s", "p50, ms", "p99, ms", "Failed",
-        "kB/request", "Client CPU µs/request");
+        "kB/request", "Client CPU µs/request", "Warm-up, s", "One write, ms");
 
     private bool _hasFailed;
 
@@ -43,11 +47,11 @@ internal sealed class ArrivalsCommand(
     public static Command Create()
     {
         Option<string[]> systems = ListOption("--systems", "The servers to measure.", Systems).AcceptOnlyFromAmong(Systems);
-        Option<string[]> calls = ListOption("--calls", "What each request does. Redis runs only the lock.", RequestCalls.Lock)
+        Option<string[]> calls = ListOption("--calls", "What each request does. Redis and etcd run only the lock.", RequestCalls.Lock)
             .AcceptOnlyFromAmong(RequestCalls.Names);
         Option<int[]> delays = ListOption("--delays", "Milliseconds to add to each fsync.", 0, 5);
         Option<int[]> rates = ListOption<int>("--rates", "Requests per second. Without it, the command searches for the highest rate.");
-        var warmUp = new Option<double>("--warm-up") { Description = "Seconds of load before each call is measured.", DefaultValueFactory = _ => 10 };
+        var warmUp = new Option<double>("--warm-up") { Description = "The shortest warm-up of each call, in seconds.", DefaultValueFactory = _ => 10 };
         var instances = new Option<int>("--instances") { Description = "The SDK clients that share the requests.", DefaultValueFactory = _ => 1 };
         var hold = new Option<uint>("--hold") { Description = "Milliseconds for which a request keeps its lock or lease." };
         var timeout = new Option<uint?>("--timeout") { Description = "Milliseconds for which the SDK waits for a lock or lease. The default is no limit." };
@@ -70,7 +74,7 @@ internal sealed class ArrivalsCommand(
             foreach (TimeSpan delay in arguments.GetValue(delays)!.Select(static delay => TimeSpan.FromMilliseconds(delay)))
             {
                 foreach (string system in arguments.GetValue(systems)!)
-                    await (system == "redis" ? run.MeasureRedisAsync(delay) : run.MeasureSdkAsync(system == "apache", delay));
+                    await run.MeasureSystemAsync(system, delay);
             }
 
             run._table.Show();
@@ -112,19 +116,55 @@ internal sealed class ArrivalsCommand(
         }
     }
 
+    private static Task<TimeSpan> WarmUpAsync(string name, TimeSpan least, Func<long, Task> request)
+    {
+        long id = 0;
+        return WarmUp.RunAsync(name, least, async step =>
+        {
+            (long first, Stopwatch clock) = (id, Stopwatch.StartNew());
+            await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
+            {
+                while (clock.Elapsed < step)
+                    await Task.Run(() => request(Interlocked.Decrement(ref id)), CancellationToken.None);
+            }));
+            return (first - id) / clock.Elapsed.TotalSeconds;
+        });
+    }
+
+    private Task MeasureSystemAsync(string system, TimeSpan delay) => system switch
+    {
+        "redis" => MeasureRedisAsync(delay),
+        "etcd" => MeasureEtcdAsync(delay),
+        "apache" => MeasureSdkAsync(KnownServers.ApacheName, EnsembleProcesses.Size, delay),
+        "one-server" => MeasureSdkAsync($"{KnownServers.CoordinationName}, one server", size: 1, delay),
+        _ => MeasureSdkAsync(KnownServers.CoordinationName, EnsembleProcesses.Size, delay),
+    };
+
+    private async Task MeasureEtcdAsync(TimeSpan delay)
+    {
+        using var cluster = new EtcdCluster(EnsembleProcesses.Size, usesTls: true, delay);
+        using EtcdLockClient client = cluster.Connect();
+        long lease = await client.GrantLeaseAsync();
+        await MeasureAsync(
+            $"etcd {cluster.Version}", delay, RequestCalls.Lock, cluster.Servers,
+            id => client.HoldAsync($"orders/{id}", lease, hold), () => client.PutAsync("write", RequestCalls.Data));
+    }
+
     private async Task MeasureRedisAsync(TimeSpan delay)
     {
         using LockSystem redis = LockSystem.Redis(isDurable: true, delay);
         LockClient client = redis.Connect();
+        await using ConnectionMultiplexer writer = await ConnectionMultiplexer.ConnectAsync(redis.Server.EndPoint.ToString());
         await MeasureAsync(
-            [redis.Server.Name, $"{delay.TotalMilliseconds}", RequestCalls.Lock], [redis.Server], warmUp,
-            id => RequestCalls.HoldAsync(client.AcquireAsync($"orders/{id}"), hold));
+            redis.Server.Name, delay, RequestCalls.Lock, [redis.Server],
+            id => RequestCalls.HoldAsync(client.AcquireAsync($"orders/{id}"), hold), () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data));
         client.Close();
     }
 
-    private async Task MeasureSdkAsync(bool isApache, TimeSpan delay)
+    private async Task MeasureSdkAsync(string system, int size, TimeSpan delay)
     {
-        using InitEnsemble ensemble = isApache ? InitEnsemble.Apache(delay) : InitEnsemble.Coordination(delay);
+        bool isApache = system == KnownServers.ApacheName;
+        using InitEnsemble ensemble = isApache ? InitEnsemble.Apache(delay) : InitEnsemble.Coordination(delay, size);
         ServerProcess leader = ensemble.AwaitLeader();
         ServerProcess[] followersFirst = [.. ensemble.Servers.OrderBy(server => server == leader)];
         foreach (string call in calls)
@@ -141,10 +181,9 @@ internal sealed class ArrivalsCommand(
             {
                 Func<long, Task>[] requests =
                     await Task.WhenAll(applications.Select(application => sdk.Bind(RequestCalls.PrepareAsync)(call, application, hold, timeout)));
-                string name = sdk.NameOn(isApache ? KnownServers.ApacheName : KnownServers.CoordinationName);
+                Func<long, Task> write = await sdk.Bind(RequestCalls.PrepareAsync)("write", applications[0], hold, timeout);
                 await sdk.Bind(RequestCalls.LeadAsync)(applications[0], () => MeasureAsync(
-                    [name, $"{delay.TotalMilliseconds}", call], ensemble.Servers, isApache ? ApacheWarmUps * warmUp : warmUp,
-                    id => requests[Math.Abs(id) % instances](id)));
+                    sdk.NameOn(system), delay, call, ensemble.Servers, id => requests[Math.Abs(id) % instances](id), () => write(0)));
             }
             finally
             {
@@ -153,15 +192,12 @@ internal sealed class ArrivalsCommand(
         }
     }
 
-    private async Task MeasureAsync(string[] row, IReadOnlyList<ServerProcess> servers, TimeSpan warmUpTime, Func<long, Task> request)
+    private async Task MeasureAsync(
+        string system, TimeSpan delay, string call, IReadOnlyList<ServerProcess> servers, Func<long, Task> request, Func<Task> write)
     {
-        using var warm = new CancellationTokenSource(warmUpTime);
-        long id = 0;
-        await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
-        {
-            while (!warm.IsCancellationRequested)
-                await Task.Run(() => request(Interlocked.Decrement(ref id)), CancellationToken.None);
-        }));
+        string[] row = [system, $"{delay.TotalMilliseconds}", call];
+        TimeSpan warmedFor = await WarmUpAsync(string.Join(", ", row), system == KnownServers.ApacheName ? ApacheWarmUps * warmUp : warmUp, request);
+        TimeSpan oneWrite = await FsyncDelay.ProveAsync(system, delay, write);
 
         int[] processes = [Environment.ProcessId, .. servers.Select(static server => server.Id)];
         ArrivalRun Measure(int rate)
@@ -189,6 +225,7 @@ internal sealed class ArrivalsCommand(
             [
                 .. row, Table.Number(run.Rate), Table.Rounded(run.P50), Table.Rounded(run.P99), $"{run.Failed}",
                 Table.Rounded(run.Allocated), Table.Rounded(run.Cpu.TotalMicroseconds),
+                Table.Rounded(warmedFor.TotalSeconds), Table.Rounded(oneWrite.TotalMilliseconds),
             ]);
         }
     }

@@ -16,7 +16,7 @@ internal static class RequestCalls
         "read", "linearizable", "write", "sync-write", "counter", "queue", "cache", "update",
     ];
 
-    private static readonly byte[] Data = new byte[100];
+    public static readonly byte[] Data = new byte[100];
 
     public static ServiceProvider Connect(string address, string authoritiesFile, string certificateFile) => new ServiceCollection()
         .AddCoordination(options =>

@@ -1,12 +1,13 @@
 using System.Globalization;
 using Coordination.Bench.Targets;
+using Coordination.Client;
 
 namespace Coordination.Bench.Reporting;
 
 /// <summary>Writes results into the documentation. Each table replaces only the text between its own start and end markers.</summary>
 internal static class BenchmarkPage
 {
-    /// <summary>Replaces a section with the command line, the date and hardware, the conditions of the run, and the results.</summary>
+    /// <summary>Replaces a section with the command line, the date, version and hardware, the conditions of the run, and the results.</summary>
     public static void Replace(string section, FormattableString conditions, Table table)
     {
         (string begin, string end) = ($"<!-- begin {section} -->", $"<!-- end {section} -->");
@@ -14,6 +15,8 @@ internal static class BenchmarkPage
             .FirstOrDefault(file => File.ReadAllText(file).Contains(begin, StringComparison.Ordinal))
             ?? throw new InvalidOperationException($"No page of the manual contains {begin}.");
         string page = File.ReadAllText(path);
+        string version = typeof(CoordinationClient).Assembly.GetName().Version!.ToString(3);
+        string hardware = $"{Environment.ProcessorCount} cores{ProcessorModel()}";
         string content = string.Create(
             CultureInfo.InvariantCulture,
             $"""
@@ -23,7 +26,7 @@ internal static class BenchmarkPage
             dotnet run -c Release --project bench -- {string.Join(' ', Environment.GetCommandLineArgs().Skip(1))}
             ```
 
-            Measured on {DateTime.UtcNow:yyyy-MM-dd} on {Environment.ProcessorCount} cores{ProcessorModel()}, Linux, .NET {Environment.Version}.
+            Measured on {DateTime.UtcNow:yyyy-MM-dd} with Coordination {version} on {hardware}, Linux, .NET {Environment.Version}.
             Server build: {KnownServers.Build}. {FormattableString.Invariant(conditions)}
 
             {table.ToMarkdown()}

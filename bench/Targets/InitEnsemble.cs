@@ -8,7 +8,7 @@ using Coordination.Client;
 
 namespace Coordination.Bench.Targets;
 
-/// <summary>The three members that <c>coordination init</c> configures, each in its own process.</summary>
+/// <summary>The members that <c>coordination init</c> configures, each in its own process.</summary>
 internal sealed class InitEnsemble : IDisposable
 {
     private const int Size = EnsembleProcesses.Size;
@@ -17,11 +17,13 @@ internal sealed class InitEnsemble : IDisposable
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("coordination-bench-init-");
 
-    private InitEnsemble(string name, bool usesTls, Func<string, ProcessStartInfo> start, string[] settings)
+    private InitEnsemble(string name, bool usesTls, Func<string, ProcessStartInfo> start, string[] settings, int size = Size)
     {
-        int[][] ports = [.. ServerProcess.FreePorts(4 * Size).Chunk(Size)];
+        int[][] ports = [.. ServerProcess.FreePorts(4 * size).Chunk(size)];
         string[] lists = [.. ports.Select(static list => string.Join(',', list))];
-        RunTool("init", Folder, "--client-port", lists[0], "--quorum-port", lists[1], "--election-port", lists[2], "--admin-port", lists[3]);
+        RunTool(
+            "init", Folder, "--members", $"{size}",
+            "--client-port", lists[0], "--quorum-port", lists[1], "--election-port", lists[2], "--admin-port", lists[3]);
         Tls = usesTls ? ReadClientOptions() : null;
         Servers = [.. ports[0].Select((port, i) =>
         {
@@ -54,8 +56,8 @@ internal sealed class InitEnsemble : IDisposable
         new(KnownServers.CoordinationName, usesTls, KnownServers.CoordinationCommand, usesTls ? settings : ["admin.enableServer=false", .. settings]);
 
     /// <summary>Starts Coordination members with TLS and slow disks, without waiting for them.</summary>
-    public static InitEnsemble Coordination(TimeSpan fsyncDelay) =>
-        new(KnownServers.CoordinationName, usesTls: true, file => FsyncDelay.Add(KnownServers.CoordinationCommand(file), fsyncDelay), []);
+    public static InitEnsemble Coordination(TimeSpan fsyncDelay, int size = Size) =>
+        new(KnownServers.CoordinationName, usesTls: true, file => FsyncDelay.Add(KnownServers.CoordinationCommand(file), fsyncDelay), [], size);
 
     /// <summary>Starts Apache ZooKeeper members with the same files, without waiting for them.</summary>
     public static InitEnsemble Apache(TimeSpan fsyncDelay = default) => new(
@@ -71,7 +73,7 @@ internal sealed class InitEnsemble : IDisposable
             string[] replies = [.. Servers.Select(server => Ask(server, "srvr"))];
             int leader = Array.FindIndex(replies, static reply => reply.Contains("Mode: leader", StringComparison.Ordinal));
             int followers = replies.Count(static reply => reply.Contains("Mode: follower", StringComparison.Ordinal));
-            if (leader >= 0 && followers == Size - 1)
+            if (leader >= 0 && followers == Servers.Count - 1)
                 return Servers[leader];
             Thread.Sleep(50);
         }
