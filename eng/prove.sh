@@ -112,16 +112,16 @@ clients() {
     tests "beside Java and Python" Compatibility "${beside[@]/--filter-not-class/--filter-class}"
     tests "exclusion, pauses, deadlines" Proof --filter-not-class '*.GarbageTests' --filter-not-class '*.StormTests' --filter-not-class '*.DescriptorTests'
     bench client --runs 5 --markdown
-    bench changes --runs 5 --markdown
+    bench changes --runs 5
     bench locks --runs 5 --markdown
-    bench locks costs --rows 1 3 --markdown
+    bench locks costs --rows 1 3
     bench arrivals --markdown
     bench arrivals --systems coordination --delays 5 --rates 1000 --markdown \
         --calls read write linearizable sync-write counter queue cache confirm read-lock composite semaphore
     bench arrivals --systems coordination --delays 5 --rates 1000 --hold 300 --timeout 5000 --calls lock read-lock one-semaphore --markdown
     bench arrivals --systems coordination --timeout 1000 --calls one-semaphore --markdown
     bench rush --markdown
-    bench backup --markdown
+    bench backup
     bench failures --markdown
 }
 

@@ -16,10 +16,9 @@ internal static class ChangesCommand
     {
         Option<int> runs = CommonOptions.Runs(7);
         Option<string[]> only = CommonOptions.Only();
-        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("changes", "Measure the cost of a change at two sizes. Exits with 1 if a target is missed.")
         {
-            runs, only, markdown,
+            runs, only,
         };
         runs.Validators.Add(static result =>
         {
@@ -27,11 +26,11 @@ internal static class ChangesCommand
                 result.AddError("--runs must be at least 1.");
         });
         command.SetAction((arguments, _) => RunAsync(
-            arguments.GetValue(runs), arguments.GetValue(only)!, arguments.GetValue(markdown)));
+            arguments.GetValue(runs), arguments.GetValue(only)!));
         return command;
     }
 
-    private static async Task<int> RunAsync(int runs, string[] only, bool writesPage)
+    private static async Task<int> RunAsync(int runs, string[] only)
     {
         using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
         var table = new Table(
@@ -52,8 +51,6 @@ internal static class ChangesCommand
         table.Show();
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(ResultTable.Outcome(missed, met.Count));
-        if (writesPage)
-            BenchmarkPage.Replace("changes", $"Medians of {runs * SinglesPerRun} single changes and {runs} full changes.", table);
         return missed == 0 ? 0 : 1;
     }
 

@@ -26,17 +26,16 @@ internal static class DashboardCommand
             DefaultValueFactory = _ => Enum.GetValues<TreeShape>(),
         };
         var apache = new Option<bool>("--apache") { Description = "Use Apache ZooKeeper as the server." };
-        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("dashboard", "Measure the dashboard's pages on a large tree. Exits with 1 if a target is missed.")
         {
-            znodes, shapes, apache, markdown,
+            znodes, shapes, apache,
         };
         command.SetAction((arguments, _) =>
-            RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache), arguments.GetValue(markdown)));
+            RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache)));
         return command;
     }
 
-    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache, bool writesPage)
+    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache)
     {
         var table = new Table(
             $"Dashboard with {znodes} znodes (ms)", "Tree", "Page", "First", "Slowest", "Rows", "Complete", "MiB", Table.MetColumn);
@@ -67,8 +66,7 @@ internal static class DashboardCommand
         }
 
         table.Show();
-        if (writesPage)
-            BenchmarkPage.Replace("dashboard", $"One run, with {znodes:#,0} znodes in each tree.", summary);
+        summary.Show();
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(ResultTable.Outcome(missed, met.Count));
         return missed == 0 ? 0 : 1;

@@ -15,7 +15,8 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
     /// <summary>Where the stub misses a target, this share of the stub's result is the target.</summary>
     private const double ShareOfStub = 0.9;
 
-    private static readonly TimeSpan PeerWarmUp = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ApacheWarmUp = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan StubWarmUp = TimeSpan.FromSeconds(5);
 
     private static readonly Row[] Rows =
     [
@@ -62,8 +63,8 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
         if (!writesPage)
             return;
 
-        BenchmarkPage.Replace("tls", $"Medians and ranges of {runs} runs of {duration.TotalSeconds} s.", _rates);
-        BenchmarkPage.Replace("tls-cost", $"Medians of the ratios within each of the same runs.", _cost);
+        BenchmarkPage.Replace(
+            "tls", $"Medians and ranges of {runs} runs of {duration.TotalSeconds} s.\nApache warmed up until its rate stopped rising.", _rates);
     }
 
     private async Task<bool> MeasureAsync(IEnumerable<Row> rows, bool withPeers)
@@ -75,7 +76,7 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
         foreach ((SdkWorkload work, double goal, Workload? stubWork) in rows)
         {
             if (apache is not null)
-                await work.RunAsync(apache, PeerWarmUp);
+                await WarmUp.RunAsync($"Apache, {work.Title}", ApacheWarmUp, async step => (await work.RunAsync(apache, step)).PerSecond);
             await work.WarmUpAsync(secure);
             await work.WarmUpAsync(plain);
             (Samples withTls, Samples without, Samples peer) = (new(), new(), new());
@@ -108,7 +109,7 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
         using ServerProcess stub = KnownServers.Stub("stub", fsyncs: true, $"{port}", Path.Combine(secure.Folder, "member-1", "member.pem"));
         var withTls = new LoadDriver(new LoadTarget(stub.EndPoint, stub.Id) { Tls = (new(IPAddress.Loopback, port), secure.Tls!) });
         Samples[] samples = Samples.Alternate(
-            runs, PeerWarmUp / 2, duration / 3, time => withTls.Drive(cell, time), time => stub.Driver.Drive(cell, time));
+            runs, StubWarmUp, duration / 3, time => withTls.Drive(cell, time), time => stub.Driver.Drive(cell, time));
         return samples[0].RatioTo(samples[1], static sample => sample.PerSecond);
     }
 
