@@ -116,13 +116,13 @@ internal sealed class ArrivalsCommand(
         }
     }
 
-    private static Task<TimeSpan> WarmUpAsync(string name, TimeSpan least, Func<long, Task> request)
+    private static Task<TimeSpan> WarmUpAsync(string name, TimeSpan least, int callers, Func<long, Task> request)
     {
         long id = 0;
         return WarmUp.RunAsync(name, least, async step =>
         {
             (long first, Stopwatch clock) = (id, Stopwatch.StartNew());
-            await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ =>
+            await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
             {
                 while (clock.Elapsed < step)
                     await Task.Run(() => request(Interlocked.Decrement(ref id)), CancellationToken.None);
@@ -196,7 +196,10 @@ internal sealed class ArrivalsCommand(
         string system, TimeSpan delay, string call, IReadOnlyList<ServerProcess> servers, Func<long, Task> request, Func<Task> write)
     {
         string[] row = [system, $"{delay.TotalMilliseconds}", call];
-        TimeSpan warmedFor = await WarmUpAsync(string.Join(", ", row), system == KnownServers.ApacheName ? ApacheWarmUps * warmUp : warmUp, request);
+        TimeSpan least = system == KnownServers.ApacheName ? ApacheWarmUps * warmUp : warmUp;
+
+        // With few callers, a slow disk levels the rate while the code is still being compiled. Many would overload the calls that share a name.
+        TimeSpan warmedFor = await WarmUpAsync(string.Join(", ", row), least, callers: call == RequestCalls.Lock ? 512 : 64, request);
         TimeSpan oneWrite = await FsyncDelay.ProveAsync(system, delay, write);
 
         int[] processes = [Environment.ProcessId, .. servers.Select(static server => server.Id)];
