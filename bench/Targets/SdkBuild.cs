@@ -26,8 +26,8 @@ internal sealed class SdkBuild
         var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.5.0." };
         option.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), "Coordination.Recipes.dll")))
-                result.AddError($"Release {release} is not built. Run eng/build-release.sh {release} first.");
+            if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), "Coordination.Caching.dll")))
+                result.AddError($"Release {release} is not built. Run eng/build-release.sh {release} Caching first.");
         });
         return option;
     }
@@ -40,19 +40,13 @@ internal sealed class SdkBuild
     public T Bind<T>(T method)
         where T : Delegate => ((MethodInfo)_benchmark.ManifestModule.ResolveMethod(method.Method.MetadataToken)!).CreateDelegate<T>();
 
-    private static string FolderOf(string release) => Path.Combine(KnownServers.RepositoryRoot(), "artifacts", "release", release, "Recipes");
+    // The cache integration's folder also has the libraries that it is built on.
+    private static string FolderOf(string release) => Path.Combine(KnownServers.RepositoryRoot(), "artifacts", "release", release, "Caching");
 
     private sealed class ReleaseContext(string folder) : AssemblyLoadContext
     {
-        protected override Assembly? Load(AssemblyName assemblyName)
-        {
-            string file = $"{assemblyName.Name}.dll";
-            if (!file.StartsWith("Coordination.", StringComparison.Ordinal))
-                return null;
-
-            // The folder has no integrations, so the current ones run on the released SDK.
-            string released = Path.Combine(folder, file);
-            return LoadFromAssemblyPath(File.Exists(released) ? released : Path.Combine(AppContext.BaseDirectory, file));
-        }
+        protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name!.StartsWith("Coordination.", StringComparison.Ordinal)
+            ? LoadFromAssemblyPath(Path.Combine(folder, $"{assemblyName.Name}.dll"))
+            : null;
     }
 }
