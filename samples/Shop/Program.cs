@@ -23,9 +23,9 @@ if (servers is null && builder.Environment.IsDevelopment())
 WebApplication app = builder.Build();
 app.MapHealthChecks("/health");
 
-// The lock lets only one request at a time pay an order, across all instances. Another request waits up to a second, then gets 409.
+// The lock lets only one request at a time pay an order, across all instances. Another request waits up to 3 s, then gets 409.
 app.MapPost("/orders/{id:int}/pay", static (int id, IDistributedLockHandle handle) => $"Paid order {id} with fencing token {handle.FencingToken}.")
-    .RequireLock("orders/{id}");
+    .RequireLock("orders/{id}", TimeSpan.FromSeconds(3));
 
 // A new VAT rate reaches every instance. An invalid rate, such as "abc" or 101, leaves the last valid one in use.
 app.MapGet("/vat", static (IOptionsMonitor<Prices> prices) => prices.CurrentValue.Vat);
