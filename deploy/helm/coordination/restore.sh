@@ -98,7 +98,7 @@ download() {
     [ ! -e "$3" ] || fail "$3 already exists. Delete it, or choose another name."
     open_claim "$1"
     fetch "/data/$2" "$scratch/backup"
-    gzip --test <"$scratch/backup"
+    [[ $2 != *.gz ]] || gzip --test <"$scratch/backup"
     mv -- "$scratch/backup" "$3"
     echo "Saved $3. It contains every secret in the tree, so delete it after the restore."
 }

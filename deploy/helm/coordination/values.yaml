@@ -6,7 +6,7 @@ image:
   repository: coordination
   # The default is the chart's appVersion.
   tag: ""
-  # The release in the image, such as 0.6.0, if the tag does not start with it. From 0.6.0 on, the leader skips the pause of minReadySeconds.
+  # The release in the image, such as 0.6.0, if the tag does not start with it. Without it, a rollout can pause twice. Clear it for an older image.
   version: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []

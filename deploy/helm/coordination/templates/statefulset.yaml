@@ -10,13 +10,13 @@ and a rollout fits the five minutes of `helm --wait`. Pods that this upgrade add
 {{- $pause := include "coordination.value" (list . "minReadySeconds" (ternary 35 (index (list 0 35 18 12) (div $voters 2)) $outgrowsOne)) -}}
 {{- /*
 The pause delays readiness, because a disruption budget ignores minReadySeconds, and so does this StatefulSet before Kubernetes 1.34.
-The server exempts the leader, so that the Service keeps an endpoint. The kubelet works with any image, but exempts no pod, so it must not
-delay an only voter.
+The server exempts the leader, so that the Service keeps an endpoint. An image that may be too old for that also gets the controller's pause,
+or before 1.34 the kubelet's. The kubelet exempts no pod, so it must not delay an only voter.
 */ -}}
 {{- $pausedBy := "kubelet" -}}
 {{- if include "coordination.hasJoinDelay" . -}}
 {{- $pausedBy = "server" -}}
-{{- else if eq $voters 1 -}}
+{{- else if or (eq $voters 1) (semverCompare ">=1.34.0-0" .Capabilities.KubeVersion.Version) -}}
 {{- $pausedBy = "controller" -}}
 {{- end -}}
 apiVersion: apps/v1
@@ -118,7 +118,7 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet:
-              path: /health/ready{{ if eq $pausedBy "server" }}?joinDelaySeconds={{ $pause }}{{ end }}
+              path: /health/ready?joinDelaySeconds={{ $pause }}
               port: admin
               {{- if include "coordination.adminHttps" . }}
               scheme: HTTPS

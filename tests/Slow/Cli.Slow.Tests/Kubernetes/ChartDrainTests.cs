@@ -14,11 +14,7 @@ public sealed class ChartDrainTests(ControlPlane plane)
     public Task No_request_fails_while_the_nodes_are_drained_in_turn() => DrainAsync(TestScale.Of("COORDINATION_DRAINS", 1, 2, 10), ChartDefaults);
 
     [Fact]
-    public Task No_request_fails_in_drains_with_the_image_of_release_0_5_0()
-    {
-        ServerProgram.ReleasedCommand("0.5.0");
-        return DrainAsync(rounds: 1, $"{ChartDefaults},image.tag=0.5.0");
-    }
+    public Task No_request_fails_in_drains_with_a_tag_that_names_no_release() => DrainAsync(rounds: 1, $"{ChartDefaults},image.tag=build-7");
 
     [Fact]
     public async Task The_Service_serves_during_the_pause_whenever_there_is_a_quorum()

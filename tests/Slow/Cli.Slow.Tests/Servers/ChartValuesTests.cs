@@ -60,23 +60,28 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData("image.tag=v0.6.3-arm64", "joinDelaySeconds=35")]
     [InlineData("image.tag=0.6.0@sha256:abc", "joinDelaySeconds=35")]
     [InlineData("image.tag=build-7,image.version=0.6.0", "joinDelaySeconds=35")]
-    [InlineData("image.tag=0.5.0", "initialDelaySeconds: 35")]
-    [InlineData("image.tag=0.5.0,image.version=0.6.0", "initialDelaySeconds: 35")]
-    [InlineData("image.tag=latest,replicas=5", "initialDelaySeconds: 18")]
-    [InlineData("image.tag=2026.01.5", "initialDelaySeconds: 35")]
-    [InlineData("image.tag=41.2.0", "initialDelaySeconds: 35")]
-    [InlineData("image.tag=1234", "initialDelaySeconds: 35")]
-    [InlineData("image.tag=0.5.0,replicas=1,minReadySeconds=35", "minReadySeconds: 35")]
-    public async Task A_new_pod_pauses_once_in_a_way_that_its_image_supports(string values, string pause)
+    public async Task A_new_pod_with_a_current_image_pauses_once(string values, string pause)
     {
-        foreach (string version in (string[])["1.33.4", "1.34.0-gke.1"])
-        {
-            string manifests = await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, $"--set={values}", $"--kube-version={version}");
-
-            MatchCollection pauses = Regex.Matches(manifests, @"(?:joinDelay|initialDelay|minReady)Seconds\W+[1-9]\d*", RegexOptions.None, Hang.Limit);
-            Assert.Equal(pause, string.Join(", ", pauses.Select(static match => match.Value)));
-        }
+        Assert.Equal(pause, await PausesAsync(values, "1.33.4"));
+        Assert.Equal(pause, await PausesAsync(values, "1.34.0-gke.1"));
     }
+
+    [Theory]
+    [InlineData("image.tag=0.5.0", 35)]
+    [InlineData("image.tag=0.5.0,image.version=0.6.0", 35)]
+    [InlineData("image.tag=latest,replicas=5", 18)]
+    [InlineData("image.tag=2026.01.5", 35)]
+    [InlineData("image.tag=41.2.0", 35)]
+    [InlineData("image.tag=1234", 35)]
+    public async Task An_image_that_may_be_older_also_gets_a_pause_from_Kubernetes(string values, int seconds)
+    {
+        Assert.Equal($"joinDelaySeconds={seconds}, initialDelaySeconds: {seconds}", await PausesAsync(values, "1.33.4"));
+        Assert.Equal($"minReadySeconds: {seconds}, joinDelaySeconds={seconds}", await PausesAsync(values, "1.34.0-gke.1"));
+    }
+
+    [Fact]
+    public async Task The_kubelet_never_delays_an_only_voter() =>
+        Assert.Equal("minReadySeconds: 35, joinDelaySeconds=35", await PausesAsync("image.tag=0.5.0,replicas=1,minReadySeconds=35", "1.33.4"));
 
     [Fact]
     public async Task The_packaged_chart_has_the_restore_script()
@@ -214,5 +219,12 @@ public sealed class ChartValuesTests : IDisposable
         }
 
         return _home.Combine(folder);
+    }
+
+    private async Task<string> PausesAsync(string values, string kubernetes)
+    {
+        string manifests = await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, $"--set={values}", $"--kube-version={kubernetes}");
+        MatchCollection pauses = Regex.Matches(manifests, @"(?:joinDelay|initialDelay|minReady)Seconds\W+[1-9]\d*", RegexOptions.None, Hang.Limit);
+        return string.Join(", ", pauses.Select(static match => match.Value));
     }
 }
