@@ -288,6 +288,7 @@ internal sealed class Replica : IPeerEvents
         DisconnectForNewState();
         _unfinished.Abandon();
         _applied.Replace(state);
+        _sessions.Local.StateReplaced();
         _sessions.SkipUsedIds();
         _proposer.Restart();
     }

@@ -21,6 +21,8 @@ public sealed class SampleTests
     [InlineData(9303ul)] // After the network faults ended, a packet was still delayed beyond syncLimit.
     [InlineData(15143ul)] // Only voters of a proposed configuration could lead, and an old voter did not know them.
     [InlineData(17020ul)] // A former member with a manually written member list completed a reconfiguration without the current members.
+    [InlineData(904030826ul)] // An isolated member became the only voter, and never a candidate.
+    [InlineData(904031110ul)] // A snapshot hid the upgrade and the expiry of a local session.
     public void Simulator_seeds_that_once_failed_now_pass(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
 
     [Fact]

@@ -415,7 +415,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     {
         Round = round;
         _round.Clear();
-        _search.EnterRound(now);
+        _search.EnterRound(now, Electorate);
         _initial = OwnVote();
         _renewsAt = HasVote && Electorate.IsChanging ? now + options.ReconfigRoundTimeout : Never;
     }

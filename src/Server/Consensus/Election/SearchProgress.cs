@@ -30,9 +30,12 @@ internal sealed class SearchProgress(long myId, int timeout)
     public void Begin(long now) => (_isOverdue, _isolatedAt, _overdueAt) = (false, Never, timeout > 0 ? now + timeout : Never);
 
     /// <summary>Starts a round and forgets the responders, because every reachable voter sends a new notification in each round.</summary>
-    public void EnterRound(long now)
+    public void EnterRound(long now, Electorate electorate)
     {
         _responders.Clear();
+
+        // A new configuration can make this server the only voter. No notification would then end its isolation.
+        IsIsolated &= !HasQuorumContact(electorate);
         if (timeout > 0 && !IsIsolated && _isolatedAt == Never)
             _isolatedAt = now + timeout;
     }

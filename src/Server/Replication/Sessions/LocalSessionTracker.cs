@@ -123,6 +123,19 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
         HadObserverMaster = false;
     }
 
+    /// <summary>
+    /// Leaves the sessions with an upgrade in flight to the leader. A new tree can hide that such a session became global and then ended, so
+    /// it must not continue as a local one.
+    /// </summary>
+    public void StateReplaced()
+    {
+        foreach (Session session in All.Where(static session => session.IsUpgrading).ToArray())
+        {
+            table!.Remove(session.Id);
+            _uncertain.Add(session.Id);
+        }
+    }
+
     /// <summary>Removes the sessions opened in read-only mode. Their clients open a new session when they reconnect.</summary>
     public void RemoveReadOnly()
     {

@@ -218,6 +218,32 @@ public sealed class LocalSessionTests
         Assert.Equal(client.SessionId, again.Stat("/e").EphemeralOwner);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Session_whose_upgrade_is_hidden_by_a_snapshot_resumes_only_if_it_has_not_ended(bool hasEnded)
+    {
+        ScriptedEnsemble cluster = NewEnsemble();
+        ScriptedMember away = cluster.Followers[0];
+        (TestClient client, TestClient bystander) = (away.Connect(), away.Connect());
+        client.Send(OpCode.Create, new CreateRequest("/e", [], Acl.Open, CreateMode.Ephemeral));
+        cluster.Until(IsGlobal, "the leader has upgraded the session");
+        cluster.Isolate(away);
+        cluster.Until(() => !away.Replica!.IsServing, "the member has noticed");
+        cluster.Until(() => IsGlobal() != hasEnded, "the session has expired, if it should");
+        TestClient writer = cluster.Leader.Connect();
+        for (int i = 0; i < 5; i++)
+            Assert.Equal(ErrorCode.Ok, writer.SetData("/", new byte[2000]).Error);
+
+        cluster.Heal();
+        cluster.Settle();
+
+        Assert.Equal(bystander.SessionId, Assert.Single(away.Replica!.LocalSessions).Id);
+        Assert.Equal(hasEnded ? 0 : client.SessionId, away.Reattach(client).SessionId);
+
+        bool IsGlobal() => cluster.Leader.Replica!.State.Sessions.TryGet(client.SessionId, out _);
+    }
+
     [Fact]
     public void Leader_keeps_no_state_for_local_sessions_of_followers()
     {
