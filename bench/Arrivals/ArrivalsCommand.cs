@@ -25,7 +25,7 @@ internal sealed class ArrivalsCommand(
     private const int ApacheWarmUps = 6;
 
     /// <summary>The search ends when the lowest rate that failed is at most this multiple of the highest rate that held.</summary>
-    private const double Precision = 1.15;
+    private const double Precision = 1.05;
 
     private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis"];
 
