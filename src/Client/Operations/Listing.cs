@@ -11,13 +11,14 @@ internal readonly struct Listing(string[] names, ZnodeStat stat) : IJuteRecord<L
 {
     // A shorter listing saves too little, and a longer one would evict its own names.
     private const int MinCount = 8;
-    private const int MaxCount = 4096;
+    private const int MaxCount = Slots / 4;
+    private const int Slots = 4096;
 
     // Keeps the remembered names under 1 MB.
     private const int MaxNameLength = 80;
 
     // All clients share this without a lock. A slot is only a guess, which is compared with the received bytes.
-    private static readonly string?[] Recent = new string?[MaxCount];
+    private static readonly string?[] Recent = new string?[Slots];
 
     public static Listing Read(ref JuteReader reader)
     {
@@ -43,7 +44,7 @@ internal readonly struct Listing(string[] names, ZnodeStat stat) : IJuteRecord<L
             return JuteReader.TextOf(name);
 
         // A contender's name starts with a UUID and ends with a sequence number.
-        uint slot = (uint)HashCode.Combine(BitConverter.ToInt64(name), BitConverter.ToInt32(name[^sizeof(int)..])) % MaxCount;
+        uint slot = (uint)HashCode.Combine(BitConverter.ToInt64(name), BitConverter.ToInt32(name[^sizeof(int)..])) % Slots;
         return Recent[slot] is { } known && Ascii.Equals(name, known) ? known : Recent[slot] = JuteReader.TextOf(name);
     }
 }
