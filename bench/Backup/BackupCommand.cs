@@ -26,13 +26,16 @@ internal static class BackupCommand
         var runs = new Option<int>("--runs") { Description = "Number of backups.", DefaultValueFactory = _ => 5 };
         var znodes = new Option<int>("--znodes") { Description = "Znodes to create first.", DefaultValueFactory = _ => 1_000_000 };
         Option<bool> jit = CommonOptions.Jit();
-        var command = new Command("backup", "Measure the longest write during a backup.") { runs, znodes, jit };
+        Option<bool> markdown = CommonOptions.Markdown();
+        var command = new Command("backup", "Measure the longest write during a backup.") { runs, znodes, jit, markdown };
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
             (Table table, bool isMet) = await MeasureAsync(arguments.GetValue(runs), arguments.GetValue(znodes));
             table.Show();
+            if (arguments.GetValue(markdown))
+                BenchmarkPage.Replace("backup", $"{arguments.GetValue(runs)} backups of {arguments.GetValue(znodes):N0} znodes.", table);
             return isMet ? 0 : 1;
         });
         return command;

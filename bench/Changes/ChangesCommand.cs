@@ -16,9 +16,10 @@ internal static class ChangesCommand
     {
         Option<int> runs = CommonOptions.Runs(7);
         Option<string[]> only = CommonOptions.Only();
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("changes", "Measure the cost of a change at two sizes. Exits with 1 if a target is missed.")
         {
-            runs, only,
+            runs, only, markdown,
         };
         runs.Validators.Add(static result =>
         {
@@ -26,11 +27,11 @@ internal static class ChangesCommand
                 result.AddError("--runs must be at least 1.");
         });
         command.SetAction((arguments, _) => RunAsync(
-            arguments.GetValue(runs), arguments.GetValue(only)!));
+            arguments.GetValue(runs), arguments.GetValue(only)!, arguments.GetValue(markdown)));
         return command;
     }
 
-    private static async Task<int> RunAsync(int runs, string[] only)
+    private static async Task<int> RunAsync(int runs, string[] only, bool writesPage)
     {
         using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
         var table = new Table(
@@ -51,6 +52,8 @@ internal static class ChangesCommand
         table.Show();
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(ResultTable.Outcome(missed, met.Count));
+        if (writesPage)
+            BenchmarkPage.Replace("changes", $"Medians of {runs * SinglesPerRun} single changes and {runs} full changes.", table);
         return missed == 0 ? 0 : 1;
     }
 

@@ -26,16 +26,17 @@ internal static class DashboardCommand
             DefaultValueFactory = _ => Enum.GetValues<TreeShape>(),
         };
         var apache = new Option<bool>("--apache") { Description = "Use Apache ZooKeeper as the server." };
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("dashboard", "Measure the dashboard's pages on a large tree. Exits with 1 if a target is missed.")
         {
-            znodes, shapes, apache,
+            znodes, shapes, apache, markdown,
         };
         command.SetAction((arguments, _) =>
-            RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache)));
+            RunAsync(arguments.GetValue(znodes), arguments.GetValue(shapes)!, arguments.GetValue(apache), arguments.GetValue(markdown)));
         return command;
     }
 
-    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache)
+    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache, bool writesPage)
     {
         var table = new Table(
             $"Dashboard with {znodes} znodes (ms)", "Tree", "Page", "First", "Slowest", "Rows", "Complete", "MiB", Table.MetColumn);
@@ -66,7 +67,8 @@ internal static class DashboardCommand
         }
 
         table.Show();
-        summary.Show();
+        if (writesPage)
+            BenchmarkPage.Replace("dashboard", $"One run, with {znodes:#,0} znodes in each tree.", summary);
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(ResultTable.Outcome(missed, met.Count));
         return missed == 0 ? 0 : 1;

@@ -26,9 +26,10 @@ internal static class LockCostsCommand
             DefaultValueFactory = _ => [.. Enumerable.Range(1, workloads.Count)],
         };
         Option<bool> jit = CommonOptions.Jit();
+        Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("costs", "Count the requests, transactions, fsyncs and CPU time of a lock cycle.")
         {
-            runs, seconds, rows, jit,
+            runs, seconds, rows, jit, markdown,
         };
         command.SetAction(async (arguments, _) =>
         {
@@ -39,6 +40,8 @@ internal static class LockCostsCommand
                 arguments.GetValue(runs),
                 TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             table.Show();
+            if (arguments.GetValue(markdown))
+                BenchmarkPage.Replace("lock-costs", $"Medians of {arguments.GetValue(runs)} runs of {arguments.GetValue(seconds)} s.", table);
         });
         return command;
     }
@@ -51,7 +54,10 @@ internal static class LockCostsCommand
         await client.CreateAsync(Probe);
         var table = new Table(
             "The cost of one lock cycle (medians)", "Workload", "Cycles/s", redis.Server.Name, "Ratio",
-            "Requests", "Transactions", "Fsyncs", "Client CPU µs", "Server CPU µs", "One write, µs");
+            "Requests", "Transactions", "Fsyncs", "Client CPU µs", "Server CPU µs", "One write, µs")
+        {
+            ConsoleOnly = ["Cycles/s", redis.Server.Name, "Ratio", "Client CPU µs", "Server CPU µs", "One write, µs"],
+        };
         foreach (LockWorkload workload in workloads)
         {
             // When every cycle uses a new lock name, also measure a lower bound: creating and deleting the same znodes without lock logic.
