@@ -116,10 +116,10 @@ clients() {
     bench locks --runs 5 --markdown
     bench locks costs --rows 1 3
     bench arrivals --markdown
-    bench arrivals --systems coordination --delays 5 --rates 1000 --markdown \
+    bench arrivals --systems coordination --delays 5 --rates 1000 \
         --calls read write linearizable sync-write counter queue cache confirm read-lock composite semaphore
-    bench arrivals --systems coordination --delays 5 --rates 1000 --hold 300 --timeout 5000 --calls lock read-lock one-semaphore --markdown
-    bench arrivals --systems coordination --timeout 1000 --calls one-semaphore --markdown
+    bench arrivals --systems coordination --delays 5 --rates 1000 --hold 300 --timeout 5000 --calls lock read-lock one-semaphore
+    bench arrivals --systems coordination --timeout 1000 --calls one-semaphore
     bench rush --markdown
     bench backup
     bench failures --markdown

@@ -19,7 +19,7 @@ internal sealed class EtcdCluster : IDisposable
 
     /// <summary>Starts the members without waiting for them.</summary>
     /// <param name="usesTls">Whether the members use TLS with each other, and have a second client port with TLS.</param>
-    public EtcdCluster(int size, bool usesTls = false, TimeSpan fsyncDelay = default)
+    public EtcdCluster(int size, bool usesTls = false, FsyncDelay? fsyncDelay = null)
     {
         int[] ports = ServerProcess.FreePorts(2 * size);
         _tlsAddresses = [.. ServerProcess.FreePorts(size).Select(static port => $"https://127.0.0.1:{port}")];

@@ -29,7 +29,7 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
     }
 
     /// <summary>DistributedLock.Redis. A durable server fsyncs every write.</summary>
-    public static LockSystem Redis(bool isDurable, TimeSpan fsyncDelay = default)
+    public static LockSystem Redis(bool isDurable, FsyncDelay? fsyncDelay = null)
     {
         ServerProcess server = PeerServers.Redis(isDurable, fsyncDelay);
         return new LockSystem(server, () =>

@@ -6,7 +6,7 @@ namespace Coordination.Bench.Locks;
 /// <summary>Starts Debian's Redis and PostgreSQL on loopback, with their data on the same disk as the other servers.</summary>
 internal static class PeerServers
 {
-    public static ServerProcess Redis(bool isDurable, TimeSpan fsyncDelay = default)
+    public static ServerProcess Redis(bool isDurable, FsyncDelay? fsyncDelay = null)
     {
         string directory = Directory.CreateTempSubdirectory("coordination-bench-redis-").FullName;
         string[] durability = isDurable ? ["--appendonly", "yes", "--appendfsync", "always"] : [];

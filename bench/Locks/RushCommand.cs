@@ -62,7 +62,8 @@ internal static class RushCommand
             IEnumerable<Row> rows = Rows
                 .Where(row => words.Length == 0 || words.Any(word => row.Title.Contains(word, StringComparison.OrdinalIgnoreCase)))
                 .Select(row => arguments.GetValue(noRedis) ? row with { OnRedis = null } : row);
-            using InitEnsemble ensemble = InitEnsemble.Coordination(TimeSpan.FromMilliseconds(arguments.GetValue(delay)));
+            using FsyncDelay? disk = FsyncDelay.For(TimeSpan.FromMilliseconds(arguments.GetValue(delay)));
+            using InitEnsemble ensemble = InitEnsemble.Coordination(disk);
             ensemble.AwaitLeader();
             (Table table, bool isMet) = await MeasureAsync(
                 ensemble, SdkBuild.CurrentAnd(arguments.GetValue(beside)), [.. rows], TimeSpan.FromSeconds(arguments.GetValue(seconds)));

@@ -56,11 +56,11 @@ internal sealed class InitEnsemble : IDisposable
         new(KnownServers.CoordinationName, usesTls, KnownServers.CoordinationCommand, usesTls ? settings : ["admin.enableServer=false", .. settings]);
 
     /// <summary>Starts Coordination members with TLS and slow disks, without waiting for them.</summary>
-    public static InitEnsemble Coordination(TimeSpan fsyncDelay, int size = Size) =>
+    public static InitEnsemble Coordination(FsyncDelay? fsyncDelay, int size = Size) =>
         new(KnownServers.CoordinationName, usesTls: true, file => FsyncDelay.Add(KnownServers.CoordinationCommand(file), fsyncDelay), [], size);
 
     /// <summary>Starts Apache ZooKeeper members with the same files, without waiting for them.</summary>
-    public static InitEnsemble Apache(TimeSpan fsyncDelay = default) => new(
+    public static InitEnsemble Apache(FsyncDelay? fsyncDelay = null) => new(
         KnownServers.ApacheName, usesTls: true, file => FsyncDelay.Add(KnownServers.ApacheCommand(file), fsyncDelay),
         ["serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory", "admin.enableServer=false"]);
 

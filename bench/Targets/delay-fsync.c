@@ -1,18 +1,20 @@
-// delay-fsync MICROSECONDS PROGRAM [ARGUMENT...]: becomes the program, and delays each of its fsync and fdatasync calls.
+// delay-fsync FILE PROGRAM [ARGUMENT...]: becomes the program, and delays each of its fsync and fdatasync calls.
+// The file holds the delay in nanoseconds as a 64-bit integer, which may change while the program runs.
 //
 // A seccomp filter parks those calls in the kernel until a child process lets them continue, so the program's runtime does not matter.
 // A preloaded library misses Go's system calls and .NET's P/Invokes. A tracer also stops the program for signals and new threads.
 // This is not C#, because a garbage collection would lengthen the delay. It needs Linux 5.19.
 #define _GNU_SOURCE
 #include <err.h>
+#include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
 #include <sched.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -45,7 +47,7 @@ static int park_fsyncs(void)
 }
 
 // Calls of different threads wait at the same time. Returns when the program has ended.
-static void release_fsyncs(int listener, int program, int64_t delay)
+static void release_fsyncs(int listener, int program, const volatile int64_t *delay)
 {
     struct { uint64_t id; int64_t due; } parked[MAX_PARKED];
     size_t first = 0, end = 0;
@@ -68,7 +70,7 @@ static void release_fsyncs(int listener, int program, int64_t delay)
         struct seccomp_notif call = { 0 };
         if ((events[1].revents & POLLIN) && ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &call) == 0) {
             parked[end % MAX_PARKED].id = call.id;
-            parked[end++ % MAX_PARKED].due = now() + delay;
+            parked[end++ % MAX_PARKED].due = now() + *delay;
         }
     }
 }
@@ -76,7 +78,11 @@ static void release_fsyncs(int listener, int program, int64_t delay)
 int main(int count, char **arguments)
 {
     if (count < 3)
-        errx(2, "Usage: delay-fsync MICROSECONDS PROGRAM [ARGUMENT...]");
+        errx(2, "Usage: delay-fsync FILE PROGRAM [ARGUMENT...]");
+
+    int64_t *delay = mmap(NULL, sizeof *delay, PROT_READ, MAP_SHARED, open(arguments[1], O_RDONLY | O_CLOEXEC), 0);
+    if (delay == MAP_FAILED)
+        err(1, "Cannot read %s", arguments[1]);
 
     int program = syscall(SYS_pidfd_open, getpid(), 0);
     int listener = park_fsyncs();
@@ -87,7 +93,7 @@ int main(int count, char **arguments)
     if (child < 0)
         err(1, "Cannot fork");
     if (child == 0) {
-        release_fsyncs(listener, program, atoll(arguments[1]) * 1000);
+        release_fsyncs(listener, program, delay);
         return 0;
     }
 

@@ -1,0 +1,108 @@
+using System.Diagnostics;
+using Coordination.Bench.Load;
+using Coordination.Bench.Native;
+using Coordination.Bench.Reporting;
+using Coordination.Bench.Targets;
+
+namespace Coordination.Bench.Arrivals;
+
+/// <summary>
+/// Measures running systems, with a row for each delay. The delays take turns on the same processes, so that neither the servers' warm-up
+/// nor the machine's drift favors one.
+/// </summary>
+/// <param name="rates">The rates to measure, or none to search for the highest rate.</param>
+internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] rates, int repetitions, TimeSpan duration, TimeSpan warmUp, TimeSpan hold)
+{
+    /// <summary>Three JVMs on a small machine need this many times as long to compile their code.</summary>
+    private const int ApacheWarmUps = 6;
+
+    /// <summary>The search starts at this share of the warm-up's rate, which had no limit on latency.</summary>
+    private const double FirstShare = 0.6;
+
+    public Table Table { get; } = new(
+        "Requests that arrive at a fixed rate", "System", "Added to each fsync, ms", "Call", "Requests/s", "Range", "p50, ms", "p99, ms", "Failed",
+        "kB/request", "Client CPU µs/request", "Warm-up, s", "One write, ms")
+    {
+        ConsoleOnly = rates.Length == 0 ? [] : ["Range"],
+    };
+
+    public bool HasFailed { get; private set; }
+
+    public async Task AddAsync(string system, string call, IReadOnlyList<ServerProcess> servers, Func<long, Task> request, Func<Task> write)
+    {
+        (TimeSpan warmedFor, double warmRate) = await WarmUpAsync(system, call, request);
+        Dictionary<TimeSpan, TimeSpan> oneWrite = [];
+        foreach (TimeSpan delay in delays)
+        {
+            disk?.Set(delay);
+            oneWrite[delay] = await FsyncDelay.ProveAsync(system, delay, write);
+        }
+
+        int[] processes = [Environment.ProcessId, .. servers.Select(static server => server.Id)];
+        ArrivalRun Measure(TimeSpan delay, int rate)
+        {
+            disk?.Set(delay);
+            double[] before = Array.ConvertAll(processes, ProcessUsage.CpuSecondsOf);
+            ArrivalRun run = ArrivalRun.Measure(request, rate, duration, hold, stopsEarly: rates.Length == 0);
+            IEnumerable<string> cpu = processes.Select((process, i) => Table.Rounded(ProcessUsage.CpuSecondsOf(process) - before[i]));
+            Console.WriteLine($"{system}, {delay.TotalMilliseconds}, {call}, {rate}/s: p50 {run.P50:0} ms, p99 {run.P99:0} ms, "
+                + $"served {run.Throughput:0}/s, CPU seconds of the client and servers {string.Join(' ', cpu)}, {run.Failed} failed. {run.FirstError}");
+
+            // Let the cleanup after an overload end, so that it does not count against the next rate.
+            if (!run.Holds)
+                Thread.Sleep(1500);
+            return run;
+        }
+
+        // The arrivals have a thread of their own, so that they take none from the requests.
+        Row[] rows = await Task.Factory.StartNew(
+            () => rates.Length == 0 ? Search(FirstShare * warmRate, Measure) : MeasureRates(Measure),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        foreach ((TimeSpan delay, ArrivalRun run, string rate, string range) in rows)
+        {
+            HasFailed |= run.Failed > 0;
+            Table.Add(
+                system, $"{delay.TotalMilliseconds}", call, rate, range, Table.Rounded(run.P50), Table.Rounded(run.P99), $"{run.Failed}",
+                Table.Rounded(run.Allocated), Table.Rounded(run.Cpu.TotalMicroseconds),
+                Table.Rounded(warmedFor.TotalSeconds), Table.Rounded(oneWrite[delay].TotalMilliseconds));
+        }
+    }
+
+    private async Task<(TimeSpan Time, double Rate)> WarmUpAsync(string system, string call, Func<long, Task> request)
+    {
+        disk?.Set(delays.Min());
+        TimeSpan least = system == KnownServers.ApacheName ? ApacheWarmUps * warmUp : warmUp;
+
+        // With few callers, a slow disk levels the rate while the code is still being compiled. Many would overload the calls that share a name.
+        int callers = call == RequestCalls.Lock ? 512 : 64;
+        (long id, double rate) = (0, 0);
+        TimeSpan time = await WarmUp.RunAsync($"{system}, {call}", least, async step =>
+        {
+            (long first, Stopwatch clock) = (id, Stopwatch.StartNew());
+            await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
+            {
+                while (clock.Elapsed < step)
+                    await Task.Run(() => request(Interlocked.Decrement(ref id)), CancellationToken.None);
+            }));
+            return rate = (first - id) / clock.Elapsed.TotalSeconds;
+        });
+        return (time, rate);
+    }
+
+    private Row[] MeasureRates(Func<TimeSpan, int, ArrivalRun> measure) =>
+        [.. from rate in rates from delay in delays select new Row(delay, measure(delay, rate), Table.Number(rate), "")];
+
+    private Row[] Search(double firstRate, Func<TimeSpan, int, ArrivalRun> measure)
+    {
+        RateSearch[] searches = Array.ConvertAll(delays, _ => new RateSearch(firstRate, repetitions));
+        while (!searches.All(static search => search.IsComplete))
+        {
+            foreach ((TimeSpan delay, RateSearch search) in delays.Zip(searches))
+                search.Add(measure(delay, search.Rate));
+        }
+
+        return [.. delays.Zip(searches, static (delay, search) => new Row(delay, search.Median, Table.Rounded(search.Median.Rate), search.Range))];
+    }
+
+    private sealed record Row(TimeSpan Delay, ArrivalRun Run, string Rate, string Range);
+}

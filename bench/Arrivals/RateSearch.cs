@@ -1,0 +1,45 @@
+using Coordination.Bench.Reporting;
+
+namespace Coordination.Bench.Arrivals;
+
+/// <summary>
+/// Raises the rate after a run that held, and lowers it after one that did not. It finds the limit several times, because one pause of the
+/// machine can decide a run's p99.
+/// </summary>
+internal sealed class RateSearch(double firstRate, int repetitions)
+{
+    private const int LowestRate = 30;
+
+    /// <summary>Each change of direction selects the next step.</summary>
+    private static readonly double[] Steps = [1.5, 1.2, 1.1];
+
+    /// <summary>The latest runs that held while the smallest step up did not. A failure at the lowest rate also counts, so the search ends.</summary>
+    private readonly Queue<ArrivalRun> _limits = [];
+    private int _turns;
+    private ArrivalRun? _previous;
+
+    /// <summary>The rate to try next.</summary>
+    public int Rate { get; private set; } = Math.Max(LowestRate, (int)firstRate);
+
+    public bool IsComplete => _limits.Count == repetitions;
+
+    public ArrivalRun Median => _limits.OrderBy(static run => run.Rate).ElementAt((_limits.Count - 1) / 2);
+
+    public string Range => $"{Table.Rounded(_limits.Min(static run => run.Rate))} to {Table.Rounded(_limits.Max(static run => run.Rate))}";
+
+    public void Add(ArrivalRun run)
+    {
+        if (!run.Holds && run.Rate == LowestRate)
+            _limits.Enqueue(run);
+        else if (!run.Holds && _previous is { Holds: true } && _turns >= Steps.Length - 1)
+            _limits.Enqueue(_previous);
+        if (_limits.Count > repetitions)
+            _limits.Dequeue();
+
+        if (_previous is not null && _previous.Holds != run.Holds)
+            _turns++;
+        double step = Steps[Math.Min(_turns, Steps.Length - 1)];
+        Rate = Math.Max(LowestRate, (int)Math.Round(run.Holds ? Rate * step : Rate / step));
+        _previous = run;
+    }
+}
