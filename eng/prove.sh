@@ -115,7 +115,7 @@ clients() {
     bench changes --runs 5
     bench locks --runs 5 --markdown
     bench locks costs --rows 1 3
-    bench arrivals --markdown
+    bench arrivals --runs 3 --seconds 3 --markdown
     bench arrivals --systems coordination --delays 5 --rates 1000 \
         --calls read write linearizable sync-write counter queue cache confirm read-lock composite semaphore
     bench arrivals --systems coordination --delays 5 --rates 1000 --hold 300 --timeout 5000 --calls lock read-lock one-semaphore

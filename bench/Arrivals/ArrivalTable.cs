@@ -19,6 +19,9 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
     /// <summary>The search starts at this share of the warm-up's rate, which had no limit on latency.</summary>
     private const double FirstShare = 0.6;
 
+    /// <summary>The SDK deletes a lock's parent within this time. A lead-in gives each run of a search its own share of that work.</summary>
+    private static readonly TimeSpan Cleanup = TimeSpan.FromSeconds(1.5);
+
     public Table Table { get; } = new(
         "Requests that arrive at a fixed rate", "System", "Added to each fsync, ms", "Call", "Requests/s", "Range", "p50, ms", "p99, ms", "Failed",
         "kB/request", "Client CPU µs/request", "Warm-up, s", "One write, ms")
@@ -42,6 +45,8 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
         ArrivalRun Measure(TimeSpan delay, int rate)
         {
             disk?.Set(delay);
+            if (rates.Length == 0)
+                ArrivalRun.Measure(request, rate, Cleanup, hold, stopsEarly: true);
             double[] before = Array.ConvertAll(processes, ProcessUsage.CpuSecondsOf);
             ArrivalRun run = ArrivalRun.Measure(request, rate, duration, hold, stopsEarly: rates.Length == 0);
             IEnumerable<string> cpu = processes.Select((process, i) => Table.Rounded(ProcessUsage.CpuSecondsOf(process) - before[i]));
@@ -49,8 +54,8 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
                 + $"served {run.Throughput:0}/s, CPU seconds of the client and servers {string.Join(' ', cpu)}, {run.Failed} failed. {run.FirstError}");
 
             // Let the cleanup after an overload end, so that it does not count against the next rate.
-            if (!run.Holds)
-                Thread.Sleep(1500);
+            if (!run.Holds && rates.Length > 0)
+                Thread.Sleep(Cleanup);
             return run;
         }
 
@@ -58,11 +63,14 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
         Row[] rows = await Task.Factory.StartNew(
             () => rates.Length == 0 ? Search(FirstShare * warmRate, Measure) : MeasureRates(Measure),
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        foreach ((TimeSpan delay, ArrivalRun run, string rate, string range) in rows)
+        foreach ((TimeSpan delay, ArrivalRun run, RateSearch? search) in rows)
         {
-            HasFailed |= run.Failed > 0;
+            bool foundNoRate = search is not null && !run.Holds;
+            HasFailed |= foundNoRate || run.Failed > 0;
+            (string rate, string? range) = foundNoRate ? ("none", null) : (Table.Number(run.Rate), search?.Range);
             Table.Add(
-                system, $"{delay.TotalMilliseconds}", call, rate, range, Table.Rounded(run.P50), Table.Rounded(run.P99), $"{run.Failed}",
+                system, $"{delay.TotalMilliseconds}", call, rate, range ?? "",
+                Table.Rounded(run.P50), Table.Rounded(run.P99), $"{search?.Failed ?? run.Failed}",
                 Table.Rounded(run.Allocated), Table.Rounded(run.Cpu.TotalMicroseconds),
                 Table.Rounded(warmedFor.TotalSeconds), Table.Rounded(oneWrite[delay].TotalMilliseconds));
         }
@@ -90,7 +98,7 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
     }
 
     private Row[] MeasureRates(Func<TimeSpan, int, ArrivalRun> measure) =>
-        [.. from rate in rates from delay in delays select new Row(delay, measure(delay, rate), Table.Number(rate), "")];
+        [.. from rate in rates from delay in delays select new Row(delay, measure(delay, rate), Search: null)];
 
     private Row[] Search(double firstRate, Func<TimeSpan, int, ArrivalRun> measure)
     {
@@ -101,8 +109,8 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
                 search.Add(measure(delay, search.Rate));
         }
 
-        return [.. delays.Zip(searches, static (delay, search) => new Row(delay, search.Median, Table.Rounded(search.Median.Rate), search.Range))];
+        return [.. delays.Zip(searches, static (delay, search) => new Row(delay, search.Median, search))];
     }
 
-    private sealed record Row(TimeSpan Delay, ArrivalRun Run, string Rate, string Range);
+    private sealed record Row(TimeSpan Delay, ArrivalRun Run, RateSearch? Search);
 }

@@ -10,10 +10,13 @@ namespace Coordination.Bench.Arrivals;
 
 /// <summary>
 /// <c>arrivals</c>: finds the highest rate at which one application's requests can arrive with a p99 under 100 ms and no failure. With
-/// <c>--rates</c> it measures those rates instead, and the exit code is 1 if a request fails.
+/// <c>--rates</c> it measures those rates instead, and the exit code is 1 if a request fails. A search exits with 1 if no rate holds.
 /// </summary>
 internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, SdkBuild[] sdks, string[] calls, int instances, TimeSpan hold, TimeSpan? timeout)
 {
+    /// <summary>Redis reads little from each connection between two fsyncs, so one connection limits it on a slow disk.</summary>
+    private const int RedisPool = 8;
+
     private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis"];
 
     /// <summary>The table of the manual that this run replaces.</summary>
@@ -33,15 +36,10 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
         Option<int[]> delays = ListOption("--delays", "Milliseconds to add to each fsync.", 0, 5);
         Option<int[]> rates = ListOption<int>("--rates", "Requests per second. Without it, the command searches for the highest rate.");
         var warmUp = new Option<double>("--warm-up") { Description = "The shortest warm-up of each call, in seconds.", DefaultValueFactory = _ => 10 };
-        var instances = new Option<int>("--instances") { Description = "The SDK clients that share the requests.", DefaultValueFactory = _ => 1 };
+        var instances = new Option<int>("--instances") { Description = "The SDK or Redis clients that share the requests.", DefaultValueFactory = _ => 1 };
         var hold = new Option<uint>("--hold") { Description = "Milliseconds for which a request keeps its lock or lease." };
         var timeout = new Option<uint?>("--timeout") { Description = "Milliseconds for which the SDK waits for a lock or lease. The default is no limit." };
         var runs = new Option<int>("--runs") { Description = "How often the search finds the highest rate. The median is reported.", DefaultValueFactory = _ => 5 };
-        runs.Validators.Add(static result =>
-        {
-            if (result.GetValueOrDefault<int>() < 1)
-                result.AddError("--runs must be at least 1.");
-        });
         Option<string?> beside = SdkBuild.BesideOption();
         Option<double> seconds = CommonOptions.Seconds(8);
         Option<bool> jit = CommonOptions.Jit();
@@ -58,7 +56,7 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
             TimeSpan held = TimeSpan.FromMilliseconds(arguments.GetValue(hold));
             using FsyncDelay? slowDisk = FsyncDelay.For(added);
             var table = new ArrivalTable(
-                slowDisk, added, arguments.GetValue(rates)!, arguments.GetValue(runs),
+                slowDisk, added, arguments.GetValue(rates)!, Math.Max(1, arguments.GetValue(runs)),
                 TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp)), held);
             var run = new ArrivalsCommand(
                 table, slowDisk, SdkBuild.CurrentAnd(arguments.GetValue(beside)), arguments.GetValue(calls)!, arguments.GetValue(instances),
@@ -99,12 +97,16 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
     private async Task MeasureRedisAsync()
     {
         using LockSystem redis = LockSystem.Redis(isDurable: true, disk);
-        LockClient client = redis.Connect();
         await using ConnectionMultiplexer writer = await ConnectionMultiplexer.ConnectAsync(redis.Server.EndPoint.ToString());
-        await results.AddAsync(
-            redis.Server.Name, RequestCalls.Lock, [redis.Server],
-            id => RequestCalls.HoldAsync(client.AcquireAsync($"orders/{id}"), hold), () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data));
-        client.Close();
+        foreach (int connections in new[] { instances, RedisPool * instances })
+        {
+            LockClient[] clients = [.. Enumerable.Range(0, connections).Select(_ => redis.Connect())];
+            await results.AddAsync(
+                connections == 1 ? redis.Server.Name : $"{redis.Server.Name}, {connections} connections", RequestCalls.Lock, [redis.Server],
+                id => RequestCalls.HoldAsync(clients[Math.Abs(id) % connections].AcquireAsync($"orders/{id}"), hold),
+                () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data));
+            Array.ForEach(clients, static client => client.Close());
+        }
     }
 
     private async Task MeasureSdkAsync(string system, int size)

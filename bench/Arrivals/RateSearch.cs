@@ -1,3 +1,4 @@
+using System.Globalization;
 using Coordination.Bench.Reporting;
 
 namespace Coordination.Bench.Arrivals;
@@ -19,7 +20,10 @@ internal sealed class RateSearch(double firstRate, int repetitions)
     private ArrivalRun? _previous;
 
     /// <summary>The rate to try next.</summary>
-    public int Rate { get; private set; } = Math.Max(LowestRate, (int)firstRate);
+    public int Rate { get; private set; } = Round(firstRate);
+
+    /// <summary>The requests that failed in any run, including those above the limit.</summary>
+    public int Failed { get; private set; }
 
     public bool IsComplete => _limits.Count == repetitions;
 
@@ -39,7 +43,12 @@ internal sealed class RateSearch(double firstRate, int repetitions)
         if (_previous is not null && _previous.Holds != run.Holds)
             _turns++;
         double step = Steps[Math.Min(_turns, Steps.Length - 1)];
-        Rate = Math.Max(LowestRate, (int)Math.Round(run.Holds ? Rate * step : Rate / step));
+        Rate = Round(run.Holds ? Rate * step : Rate / step);
+        Failed += run.Failed;
         _previous = run;
     }
+
+    /// <summary>Keeps two significant digits, so that a published rate is one that ran.</summary>
+    private static int Round(double rate) =>
+        Math.Max(LowestRate, (int)double.Parse(rate.ToString("E1", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture));
 }
