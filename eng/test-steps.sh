@@ -21,7 +21,7 @@ step() {
 
 # run_tests ARGUMENT...: calls "dotnet test" and records every test's result and duration. The time limit only ends a run that hangs.
 run_tests() {
-    timeout --kill-after=30 40m dotnet test --report-xunit-trx --results-directory "$results" "$@"
+    timeout --kill-after=30 60m dotnet test --report-xunit-trx --results-directory "$results" "$@"
 }
 
 # run_category CATEGORY ARGUMENT...: runs the slow tests of one category. It skips projects without such tests.
