@@ -40,8 +40,10 @@ public sealed class FirewallFailoverTests
             async () => IsIdle(connection = await network.RunOnAsync(1, "ss", "-Htni", "state", "established", "dst", network.AddressOf(2))),
             () => connection);
         string port = WordAfter($"{network.AddressOf(2)}:", connection.Replace("]", "", StringComparison.Ordinal));
-        await network.RunOnAsync(1, Peers.IpTool, "rule", "add", "ipproto", "tcp", "dport", port, "blackhole");
-        await network.RunOnAsync(2, Peers.IpTool, "rule", "add", "ipproto", "tcp", "sport", port, "blackhole");
+
+        // The rules name the other host, because a client of this test can get the same port number on its own host.
+        await network.RunOnAsync(1, Peers.IpTool, "rule", "add", "to", network.AddressOf(2), "ipproto", "tcp", "dport", port, "blackhole");
+        await network.RunOnAsync(2, Peers.IpTool, "rule", "add", "to", network.AddressOf(1), "ipproto", "tcp", "sport", port, "blackhole");
 
         await ensemble.RequireFailoverAsync($"a firewall has forgotten the election connection (server {id} is {kind})");
     }
