@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Runs the randomized tests at their full counts (500 kill rounds and so on) and all benchmarks, and rewrites their tables
-# in the manual. It takes hours and needs an otherwise idle machine.
+# Runs the randomized tests at their full counts (500 kill rounds and so on) and the benchmarks of the server and the SDK, and
+# rewrites their tables in the manual. It takes hours and needs an otherwise idle machine.
 #
 #   eng/prove.sh standalone      one server: behavior, storage, load, hostile clients, speed
 #   eng/prove.sh ensemble        several servers: consensus, simulator, kills, mixed ensembles with Apache
 #   eng/prove.sh clients         client and recipes, together with Java and Python clients
 #   eng/prove.sh                 all three
 #
-# Exit code 0 only if every test passed, none was skipped, and every benchmark target is met. COORDINATION_PROOF=quick is a short trial.
+# Exit code 0 only if every test passed, none was skipped, and these benchmarks met their targets. COORDINATION_PROOF=quick is a short trial.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
