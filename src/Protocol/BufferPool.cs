@@ -21,7 +21,7 @@ internal static class BufferPool
 
     public static byte[] Rent(int length) => IsLarge(length) ? RentLarge(length) : ArrayPool<byte>.Shared.Rent(length);
 
-    public static byte[] RentExactly(int length) => IsLarge(length) ? GC.AllocateUninitializedArray<byte>(length) : Rent(length);
+    public static byte[] RentExactly(int length) => IsLarge(length) ? ByteArrays.Allocate(length) : Rent(length);
 
     public static void Return(byte[] bytes)
     {
@@ -43,6 +43,6 @@ internal static class BufferPool
                 return bytes;
         }
 
-        return GC.AllocateUninitializedArray<byte>(size);
+        return ByteArrays.Allocate(size);
     }
 }

@@ -149,7 +149,7 @@ internal sealed class EntryRing(int maxBytes)
 
         // Above the limit, grow by half instead of doubling, because the old and the new array must fit in memory together.
         long step = _bytes.Length < maxBytes ? _bytes.Length : _bytes.Length / 2;
-        MoveTo(new byte[(int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + space))]);
+        MoveTo(ByteArrays.Allocate((int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + space))));
     }
 
     /// <summary>
@@ -163,7 +163,7 @@ internal sealed class EntryRing(int maxBytes)
             return;
 
         _bytesSinceBurst = 0;
-        MoveTo(new byte[Math.Max(maxBytes, FirstBytes)]);
+        MoveTo(ByteArrays.Allocate(Math.Max(maxBytes, FirstBytes)));
     }
 
     private void MoveTo(byte[] target)

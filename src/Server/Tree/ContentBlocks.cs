@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Coordination.Protocol;
 using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Tree;
@@ -124,7 +125,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         else if ((number = _end++) == _blocks.Length)
             Array.Resize(ref _blocks, number * 2);
 
-        _blocks[number] = new Block { Bytes = GC.AllocateUninitializedArray<byte>(length, pinned: !isMoved && length == LargestBlock) };
+        _blocks[number] = new Block { Bytes = ByteArrays.Allocate(length, pinned: !isMoved && length == LargestBlock) };
         HeldBytes += length;
         return number;
     }

@@ -117,7 +117,12 @@ internal sealed class TransactionLog : IDisposable
         }
 
         if (_staging.Length < _staged + length)
-            Array.Resize(ref _staging, Math.Max(_staging.Length * 2, _staged + length));
+        {
+            byte[] larger = ByteArrays.Allocate(Math.Max(_staging.Length * 2, _staged + length));
+            _staging.CopyTo(larger, 0);
+            _staging = larger;
+        }
+
         long offset = _segment.Position + _staged;
         Index.Add(_segment.First, zxid, offset, offset + length);
         _staged += LogRecord.Write(_staging.AsSpan(_staged), entry);

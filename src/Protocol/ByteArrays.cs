@@ -1,0 +1,26 @@
+namespace Coordination.Protocol;
+
+/// <summary>Allocates the arrays whose size depends on a client's data.</summary>
+internal static class ByteArrays
+{
+    /// <summary>Returns an array with undefined contents.</summary>
+    public static byte[] Allocate(int length, bool pinned = false) =>
+        RetryAfterCollection(static array => GC.AllocateUninitializedArray<byte>(array.length, array.pinned), (length, pinned));
+
+    /// <summary>
+    /// Under a heap limit, the collector can refuse a large array while the memory that it has kept for reuse would hold it. Only an
+    /// aggressive collection releases that memory.
+    /// </summary>
+    public static byte[] RetryAfterCollection<TState>(Func<TState, byte[]> allocate, TState state)
+    {
+        try
+        {
+            return allocate(state);
+        }
+        catch (OutOfMemoryException)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            return allocate(state);
+        }
+    }
+}

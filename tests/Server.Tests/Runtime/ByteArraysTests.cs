@@ -1,0 +1,35 @@
+using Coordination.Protocol;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>These tests count and force garbage collections, so they run alone.</summary>
+[Collection(nameof(NonParallel))]
+public sealed class ByteArraysTests
+{
+    private const int Length = 1 << 20;
+    private const int TooLong = int.MaxValue;
+
+    [Fact]
+    public void An_array_that_was_refused_is_allocated_after_a_full_collection()
+    {
+        int collections = GC.CollectionCount(GC.MaxGeneration);
+
+        byte[] bytes = ByteArrays.RetryAfterCollection(
+            static before => new byte[GC.CollectionCount(GC.MaxGeneration) > before ? Length : TooLong], collections);
+
+        Assert.Equal(Length, bytes.Length);
+    }
+
+    [Fact]
+    public void An_array_that_fits_is_allocated_once()
+    {
+        int attempts = 0;
+
+        ByteArrays.RetryAfterCollection(_ => new byte[++attempts], state: 0);
+
+        Assert.Equal(1, attempts);
+    }
+
+    [Fact]
+    public void An_array_that_never_fits_still_fails() => Assert.Throws<OutOfMemoryException>(static () => ByteArrays.Allocate(TooLong));
+}
