@@ -34,10 +34,12 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
     public async Task AddAsync(string system, string call, IReadOnlyList<ServerProcess> servers, Func<long, Task> request, Func<Task> write)
     {
         (TimeSpan warmedFor, double warmRate) = await WarmUpAsync(system, call, request);
-
-        // A write that waits behind the warm-up's cleanup would hide the delay.
-        await Task.Delay(2 * Cleanup);
-        Dictionary<TimeSpan, TimeSpan> oneWrite = await FsyncDelay.ProveAsync(system, disk, delays, write);
+        Dictionary<TimeSpan, TimeSpan> oneWrite = [];
+        foreach (TimeSpan delay in delays)
+        {
+            disk?.Set(delay);
+            oneWrite[delay] = await FsyncDelay.ProveAsync(system, delay, write);
+        }
 
         int[] processes = [Environment.ProcessId, .. servers.Select(static server => server.Id)];
         ArrivalRun Measure(TimeSpan delay, int rate)

@@ -20,38 +20,28 @@ internal sealed class FsyncDelay : IDisposable
     public static ProcessStartInfo Add(ProcessStartInfo command, FsyncDelay? delay) =>
         delay is null ? command : new(Launcher.Value, [delay._file.Name, command.FileName, .. command.ArgumentList]);
 
-    /// <summary>Returns for each delay the median latency of writes that are sent one at a time, and throws if any of them escaped it.</summary>
-    /// <remarks>The delays take turns, because a JVM is still compiling the code of the write.</remarks>
-    public static async Task<Dictionary<TimeSpan, TimeSpan>> ProveAsync(string system, FsyncDelay? disk, TimeSpan[] delays, Func<Task> write)
+    /// <summary>Returns the median latency of writes that are sent one at a time, and throws if any of them escaped the delay.</summary>
+    public static async Task<TimeSpan> ProveAsync(string system, TimeSpan delay, Func<Task> write)
     {
-        Dictionary<TimeSpan, TimeSpan[]> times = delays.Distinct().ToDictionary(static delay => delay, static _ => new TimeSpan[TimedWrites]);
-        for (int i = 0; i < TimedWrites; i++)
+        var times = new TimeSpan[TimedWrites];
+        for (int i = 0; i < times.Length; i++)
         {
-            foreach ((TimeSpan delay, TimeSpan[] latencies) in times)
-            {
-                disk?.Set(delay);
-                latencies[i] = await TimeAsync(system, delay, write);
-            }
+            long startedAt = Stopwatch.GetTimestamp();
+            await write();
+            times[i] = Stopwatch.GetElapsedTime(startedAt);
         }
 
         // A lone caller continues on its client's I/O thread, which the next measurement must not block.
         await Task.Yield();
-        return times.ToDictionary(static pair => pair.Key, static pair => pair.Value.Order().ElementAt(TimedWrites / 2));
+        Array.Sort(times);
+        return times[0] >= delay ? times[times.Length / 2] : throw new InvalidOperationException(
+            $"{system} answered a write in {times[0].TotalMilliseconds:0.00} ms, so it did not wait for an fsync of {delay.TotalMilliseconds} ms.");
     }
 
     /// <summary>Changes the delay of the running servers.</summary>
     public void Set(TimeSpan delay) => RandomAccess.Write(_file.SafeFileHandle, BitConverter.GetBytes((long)delay.TotalNanoseconds), 0);
 
     public void Dispose() => _file.Dispose();
-
-    private static async Task<TimeSpan> TimeAsync(string system, TimeSpan delay, Func<Task> write)
-    {
-        long startedAt = Stopwatch.GetTimestamp();
-        await write();
-        TimeSpan time = Stopwatch.GetElapsedTime(startedAt);
-        return time >= delay ? time : throw new InvalidOperationException(
-            $"{system} answered a write in {time.TotalMilliseconds:0.00} ms, so it did not wait for an fsync of {delay.TotalMilliseconds} ms.");
-    }
 
     private static string Compile()
     {
