@@ -1,6 +1,6 @@
 namespace Coordination.Protocol;
 
-/// <summary>Allocates the arrays whose size depends on a client's data.</summary>
+/// <summary>Allocates large arrays that a nearly full heap can still hold.</summary>
 internal static class ByteArrays
 {
     /// <summary>Returns an array with undefined contents.</summary>

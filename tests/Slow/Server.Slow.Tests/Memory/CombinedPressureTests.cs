@@ -25,7 +25,7 @@ public sealed class CombinedPressureTests(ITestOutputHelper output) : IAsyncDisp
         if (_servers is not null)
         {
             // A member logs the reason for a failure only after it has closed its connections. A graceful stop flushes that log.
-            await Task.WhenAll(_servers.Members.Select(static member => member.StopAsync()));
+            await Task.WhenAll(_servers.Members.Where(static member => !member.IsPaused).Select(static member => member.StopAsync()));
             output.WriteLine(_servers.ToString());
             await _servers.DisposeAsync();
         }
