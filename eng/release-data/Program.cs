@@ -25,6 +25,8 @@ await new ToolFiles(Path.Combine(output, "replacement")).WriteReplacementAsync()
 await new ToolFiles(Path.Combine(output, "cross-signed")).WriteSwitchedReplacementAsync();
 await new ToolFiles(Path.Combine(output, "chart")).WriteChartAsync();
 await new ToolFiles(Path.Combine(output, "prepared")).WritePreparedMemberAsync();
+await new ToolFiles(Path.Combine(output, "one-member")).WriteEnsembleAsync("--members 1 --hosts zk1.example --config-dir /etc/coordination");
+await new ToolFiles(Path.Combine(output, "grown")).WriteGrownAsync();
 
 // The tool hides its keys from Git, but the tests need them.
 foreach (string file in Directory.GetFiles(output, ".gitignore", SearchOption.AllDirectories))

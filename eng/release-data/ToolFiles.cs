@@ -28,10 +28,10 @@ internal sealed class ToolFiles(string directory)
         await Fixtures.HideDirectoryAsync(directory, "secure.json");
     }
 
-    public async Task WriteEnsembleAsync()
+    public async Task WriteEnsembleAsync(string options = "")
     {
         Directory.CreateDirectory(directory);
-        await RunAsync("init .");
+        await RunAsync($"init . {options}".TrimEnd());
         await Fixtures.HideDirectoryAsync(directory, "*");
     }
 
@@ -47,25 +47,55 @@ internal sealed class ToolFiles(string directory)
     {
         Directory.CreateDirectory(directory);
         await RunAsync("init");
-        string program = Path.Combine(AppContext.BaseDirectory, "server", "Coordination.Server.dll");
         string[] members = Directory.GetDirectories(InEnsemble(""), "member-*");
-        Process[] servers = [.. members.Select(member => Process.Start("dotnet", [program, Path.Combine(member, "zoo.cfg")]))];
+        Process[] servers = [.. members.Select(StartServer)];
         try
         {
             await RunAsync("members prepare 4=127.0.0.1:2891:3891 --context ensemble/context.json --connect-timeout 1m");
         }
         finally
         {
-            foreach (Process server in servers)
-            {
-                server.Kill();
-                await server.WaitForExitAsync();
-            }
+            await KillAsync(servers);
         }
 
         foreach (string member in members)
             Directory.Delete(Path.Combine(member, "data"), recursive: true);
         await Fixtures.HideDirectoryAsync(directory, "*");
+    }
+
+    /// <summary>
+    /// Records the administrator's folder and the three hosts after one server has grown. The hosts are 127.0.0.1 to 127.0.0.3, and their
+    /// default ports must be free.
+    /// </summary>
+    public async Task WriteGrownAsync()
+    {
+        const string Administrator = "--context ensemble/context.json --connect-timeout 1m";
+        Directory.CreateDirectory(directory);
+        await RunAsync($"init --members 1 --config-dir {directory}/host --data-dir {directory}/host/data");
+        List<Process> servers = [await DeployAsync(1)];
+        try
+        {
+            await RunAsync($"create /before-growth one {Administrator}");
+            for (int id = 2; id <= 3; id++)
+                await RunAsync($"members prepare {id}=127.0.0.{id}:2888:3888 {Administrator}");
+            for (int id = 2; id <= 3; id++)
+            {
+                servers.Add(await DeployAsync(id));
+                await RunAsync($"members add {id}=127.0.0.{id}:2888:3888 {Administrator}");
+            }
+
+            await RunAsync($"create /after-growth three {Administrator}");
+
+            // Lets every member write its log and its commit record.
+            await Task.Delay(TimeSpan.FromSeconds(2));
+        }
+        finally
+        {
+            await KillAsync(servers);
+        }
+
+        await Fixtures.HideDirectoryAsync(InEnsemble(""), "*");
+        await Fixtures.HideDirectoryAsync(directory, "zoo.cfg*");
     }
 
     /// <summary>Records a server's data and the folder of <c>init</c>, with two applications, two people and a revoked certificate.</summary>
@@ -131,6 +161,30 @@ internal sealed class ToolFiles(string directory)
         await fill(command => RunAsync($"{command} --context ensemble/context.json --server 127.0.0.1:{server.SecurePort} --admin 127.0.0.1:{adminPort}"));
         await server.KillAsync();
         await Fixtures.HideDirectoryAsync(InEnsemble(""), "*");
+    }
+
+    /// <summary>Copies a member's folder and starts it. Real hosts would all use the same path, but these share a machine.</summary>
+    private async Task<Process> DeployAsync(int id)
+    {
+        string host = Path.Combine(directory, $"host-{id}");
+        using Process copy = Process.Start("cp", ["-R", InEnsemble($"member-{id}"), host]);
+        await copy.WaitForExitAsync();
+        string file = Path.Combine(host, "zoo.cfg");
+        string text = await File.ReadAllTextAsync(file);
+        await File.WriteAllTextAsync(file, text.Replace($"{directory}/host/", $"{host}/", StringComparison.Ordinal));
+        return StartServer(host);
+    }
+
+    private static Process StartServer(string folder) => Process.Start(
+        "dotnet",
+        [Path.Combine(AppContext.BaseDirectory, "server", "Coordination.Server.dll"), Path.Combine(folder, "zoo.cfg"), "-Dzookeeper.preAllocSize=4"]);
+
+    private static async Task KillAsync(IEnumerable<Process> servers)
+    {
+        foreach (Process server in servers)
+            server.Kill();
+        foreach (Process server in servers)
+            await server.WaitForExitAsync();
     }
 
     private string InEnsemble(string file) => Path.Combine(directory, "ensemble", file);

@@ -25,6 +25,9 @@ public enum MemberKind
     /// <summary>The Coordination server of release 0.4.0. Only the full suite builds it.</summary>
     FifthRelease,
 
+    /// <summary>The Coordination server of release 0.5.0. Only the full suite builds it.</summary>
+    SixthRelease,
+
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

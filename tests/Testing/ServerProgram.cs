@@ -73,6 +73,7 @@ public static class ServerProgram
         MemberKind.ThirdRelease => "0.2.0",
         MemberKind.FourthRelease => "0.3.0",
         MemberKind.FifthRelease => "0.4.0",
+        MemberKind.SixthRelease => "0.5.0",
         _ => ReleasedFiles.Latest,
     };
 

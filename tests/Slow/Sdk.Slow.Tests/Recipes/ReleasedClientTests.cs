@@ -59,4 +59,6 @@ public abstract class ReleasedClientTests(string release)
     public sealed class FourthRelease() : ReleasedClientTests("0.3.0");
 
     public sealed class FifthRelease() : ReleasedClientTests("0.4.0");
+
+    public sealed class SixthRelease() : ReleasedClientTests("0.5.0");
 }

@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(MemberKind.LatestRelease, false)]
     [InlineData(MemberKind.LatestRelease, true)]
+    [InlineData(MemberKind.SixthRelease, true)]
     [InlineData(MemberKind.FifthRelease, true)]
     [InlineData(MemberKind.FourthRelease, true)]
     [InlineData(MemberKind.ThirdRelease, true)]
@@ -18,6 +19,7 @@ public sealed class RollbackTests
 
     [Theory]
     [InlineData(MemberKind.LatestRelease)]
+    [InlineData(MemberKind.SixthRelease)]
     [InlineData(MemberKind.FifthRelease)]
     [InlineData(MemberKind.FourthRelease)]
     [InlineData(MemberKind.ThirdRelease)]
