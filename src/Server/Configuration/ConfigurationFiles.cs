@@ -6,7 +6,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>Stores the member list next to the <c>zoo.cfg</c>, in the files that Apache ZooKeeper uses.</summary>
-internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long sid, bool hasTls = false) : IConfigurationStore
+internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long sid, bool hasTls = false, LastMembersFile? last = null)
+    : IConfigurationStore
 {
     /// <summary>
     /// Opens the store for the member list: next to the <c>zoo.cfg</c>, or in the data directory if there is no file. Returns null if
@@ -23,7 +24,7 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
         DynamicConfigurationFiles files = new(disk, file);
         if (options.Ensemble.DynamicFile is null)
             files.BackUp();
-        return new ConfigurationFiles(files, options.Ensemble.Own!.Id, options.Tls.IsOn);
+        return new ConfigurationFiles(files, options.Ensemble.Own!.Id, options.Tls.IsOn, new(disk, options.DataDirectory));
     }
 
     /// <summary>
@@ -44,8 +45,8 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
             return shown;
 
         // The options may list an older, smaller ensemble whose quorum lacks later writes, so also require a quorum of the list stored in
-        // the tree. That does not apply with a zoo.cfg, which overrides the tree as in Apache.
-        QuorumConfiguration? known = options.ListFile is null ? shown : null;
+        // the tree. A zoo.cfg overrides the tree as in Apache, unless OnlyVoterGuard has found it outdated.
+        QuorumConfiguration? known = options.ListFile is null || options.NeedsStoredList ? shown : null;
         if (options.Proposed is not { } proposed || proposed.Version <= (known ?? options.Members!).Version)
             return known;
 
@@ -78,6 +79,7 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     /// <inheritdoc/>
     public void KeepCommitted(QuorumConfiguration configuration)
     {
+        last?.Keep(configuration);
         QuorumMember? own = configuration.Find(sid);
         files.SaveCommitted(configuration, dropsClientPort: own?.ClientAddress is not null, hasTls ? own?.SecureClientAddress?.Port : null);
     }

@@ -39,10 +39,13 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
             return;
 
         context.Note(PeerTraceKind.ConfigurationChanged, -1, $"version {configuration.Version:x}");
-        context.Outbox.Disk.Add(new DiskCommand(DiskCommandKind.KeepCommitted, context.Outbox.Log.Entries.Count, Configuration: configuration));
+        SaveCommitted();
         MembersChanged();
         context.Events.ConfigurationActivated(configuration);
     }
+
+    public void SaveCommitted() =>
+        context.Outbox.Disk.Add(new DiskCommand(DiskCommandKind.KeepCommitted, context.Outbox.Log.Entries.Count, Configuration: membership.Committed));
 
     private void MembersChanged()
     {

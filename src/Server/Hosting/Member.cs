@@ -93,6 +93,9 @@ internal sealed class Member : IAsyncDisposable
 
     public PeerCheck Check { get; }
 
+    /// <summary>Null unless the member list comes from a <c>zoo.cfg</c>.</summary>
+    private OnlyVoterGuard? OnlyVoter { get; init; }
+
     /// <summary>Opens the data directories if the options make this server a member.</summary>
     /// <returns>Null for a standalone server.</returns>
     /// <exception cref="ServerConfigurationException">The ensemble options are invalid.</exception>
@@ -105,26 +108,32 @@ internal sealed class Member : IAsyncDisposable
 
         PeerSecurity security = PeerSecurity.Create(options, log, environment.Time);
         IConfigurationStore? configurations = ConfigurationFiles.Open(options, disk);
+        OnlyVoterGuard? onlyVoter = options.Ensemble.ListFile is { } file ? new(options, disk, file) : null;
+        bool isOutdated = onlyVoter is { IsFileOutdated: true };
         MemberStore store = MemberStore.Open(disk, storage with
         {
             MaxLaggingLogBytes = options.Ensemble.MaxLogForLagging,
             BytesInMemory = ZabOptions.DefaultHistoryBytes,
             RepairsDamage = true,
             QuarantineLimit = options.Ensemble.QuarantineLimit,
-            TrustsEmpty = ExpectedData.MayBeNew(disk, storage, options),
+            TrustsEmpty = !isOutdated && ExpectedData.MayBeNew(disk, storage, options),
             TrustsFirstSnapshot = !options.Ensemble.MembersInDataDirectory,
             BootstrapsWhenAllEmpty = options.Ensemble.BootstrapsWhenAllEmpty,
         });
         try
         {
+            bool isAlone = !isOutdated && members.Members.All(member => member.Id == own.Id || !member.IsParticipant);
             if (!store.IsTrusted && store.Engine.Unusable is null)
-                log.Configuration(ExpectedData.ExplainMissing(storage, options.Ensemble.BootstrapsWhenAllEmpty));
+                log.Configuration(ExpectedData.ExplainMissing(storage, options.Ensemble.BootstrapsWhenAllEmpty, isAlone));
 
             // Writing is safe now, because the store has locked the directory.
             MyIdFile.WriteIfMissing(disk, options.DataDirectory, own.Id);
             if (options.Ensemble.DiscardsStoredList)
                 new EnsembleFile(disk, options.DataDirectory).Empty();
-            return new Member(options, members, store, configurations, ReserveOf(options, disk, storage), security, log, environment);
+            return new Member(options, members, store, configurations, ReserveOf(options, disk, storage), security, log, environment)
+            {
+                OnlyVoter = onlyVoter,
+            };
         }
         catch
         {
@@ -134,10 +143,12 @@ internal sealed class Member : IAsyncDisposable
     }
 
     /// <summary>Chooses the member list to start with, from the options and the recovered data.</summary>
+    /// <exception cref="ServerConfigurationException">The <c>zoo.cfg</c> is outdated, and this server cannot join the ensemble with it.</exception>
     public EnsembleMembership MembershipFor(RecoveredMember found)
     {
+        OnlyVoter?.Apply(ReconfigOperation.ReadFromTree(found.State.Tree), _log.Configuration);
         _proposed = ConfigurationFiles.ProposedOf(_options, found.State);
-        if (ConfigurationFiles.NewerOf(_options, found.State) is { } newer && !newer.HasSameMembers(Members))
+        if (ConfigurationFiles.NewerOf(_options, found.State) is { } newer && !newer.HasSameMembers(_options.Members!))
             _log.Configuration(Explain(newer));
         Members = ConfigurationFiles.CommittedOf(_options, _proposed);
         if (!Members.HasSameMembers(_options.Members!))
@@ -161,7 +172,7 @@ internal sealed class Member : IAsyncDisposable
             Security = _security,
             Time = _time,
         },
-        StatusChanged = _statusChanged,
+        StatusChanged = RewriteOutdatedFile + _statusChanged,
         IsVoterDown = id => Array.Exists(Check.Read(), voter => voter.Server == id && voter.Verdict == Verdict.Failed),
         ObserverMasterPort = _options.ObserverMasterPort,
         Notify = _elections.Send,
@@ -251,6 +262,12 @@ internal sealed class Member : IAsyncDisposable
         + $"previous member list (version {Members.Version:x}) applies, not the list in '{_options.ConfigurationFile}'. To use the list in "
         + $"that file instead, stop all members and, on each, delete the '.dynamic.next' file next to it. Acknowledged writes can be lost "
         + $"if a quorum of that list does not have the latest data");
+
+    private void RewriteOutdatedFile(PeerStatus status, bool isServing)
+    {
+        if (status.IsEstablished && OnlyVoter?.TakeRewrite() == true)
+            _loop!.PostToMember(static peer => peer.Changes.SaveCommitted());
+    }
 
     private void Introduce(long server) => _loop!.PostToMember(peer =>
     {

@@ -61,13 +61,16 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// </summary>
     /// <returns>Null if this member has no earlier committed configuration.</returns>
     /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
-    public QuorumConfiguration? ReadReplacedBy(QuorumConfiguration proposed)
+    public QuorumConfiguration? ReadReplacedBy(QuorumConfiguration proposed) => ReadNewest(before: proposed.Version);
+
+    /// <summary>Reads the committed configuration with the highest version, or returns null if there is none.</summary>
+    /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
+    public QuorumConfiguration? ReadNewest(long before = long.MaxValue)
     {
-        string prefix = Path.GetFileName(_static) + ".dynamic.";
         long newest = disk.List(Path.GetDirectoryName(_static)!)
-            .Where(file => file.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(file => file.Name == Path.GetFileName(PathOf(VersionOf(file.Name))))
             .Select(static file => VersionOf(file.Name))
-            .Where(version => version < proposed.Version)
+            .Where(version => version < before)
             .DefaultIfEmpty()
             .Max();
         return newest > 0 ? ReadCommitted(PathOf(newest)) : null;

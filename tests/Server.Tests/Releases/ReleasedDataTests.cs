@@ -6,6 +6,7 @@ using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Hosting;
 using Coordination.Server.Network;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting.Ensemble;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
@@ -21,6 +22,8 @@ public sealed partial class ReleasedDataTests
     public static TheoryData<string> ReleasesWithInit => [.. ReleasedFiles.Since("0.2.0")];
 
     public static TheoryData<string> ReleasesWithPreparedMember => [.. ReleasedFiles.Since("0.5.0")];
+
+    public static TheoryData<string> ReleasesWithGrowth => [.. ReleasedFiles.Since("0.6.0")];
 
     /// <summary>
     /// Both root znodes have the same kinds of children. One subtree is recovered from the snapshot, the other from the log.
@@ -216,6 +219,31 @@ public sealed partial class ReleasedDataTests
         Assert.Equal(copy.Combine("ensemble/member-4/member.pem"), options.QuorumTls.KeyStore.Location);
         Assert.Equal(2284, options.Tls.Port);
         Assert.True(options.Security.EnforceAuthentication);
+    }
+
+    /// <summary>The recorded certificates expire, so the members run without TLS.</summary>
+    [Theory]
+    [MemberData(nameof(ReleasesWithGrowth))]
+    public async Task Members_that_grew_with_an_earlier_release_stay_one_ensemble_with_their_first_member_lists(string release)
+    {
+        await using HostFolders hosts = new();
+        int[] ids = [1, 2, 3];
+        foreach (int id in ids)
+        {
+            hosts.CopyFrom(ReleasedFiles.PathOf(release, "grown", $"host-{id}"), id);
+            hosts.Deploy(id, [.. ids.Where(listed => listed == 1 || listed == id)]);
+            foreach (string file in Directory.GetFiles(hosts.PathOf(id, ""), "zoo.cfg.dynamic.*"))
+                Array.ForEach(ids, other => hosts.Edit(id, Path.GetFileName(file), $"127.0.0.{other}:2888:3888:participant", hosts.LineOf(other)));
+        }
+
+        await hosts.StartAsync(1);
+
+        Assert.False(await hosts.CanLeadAloneAsync(1));
+        await hosts.StartAsync(2, 3);
+        await hosts.WaitForAsync(1, 2, 3);
+        await hosts.WaitForZnodeAsync("/before-growth");
+        await hosts.WaitForZnodeAsync("/after-growth");
+        await hosts.CreateAsync("/after-upgrade");
     }
 
     private static void Configure(CoordinationServerOptions options)

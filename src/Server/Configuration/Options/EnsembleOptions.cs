@@ -181,6 +181,9 @@ public sealed class EnsembleOptions
     /// <summary>Whether <see cref="Members"/> is used even if <c>/zookeeper/config</c> holds a newer member list.</summary>
     internal bool OverridesStoredList { get; set; }
 
+    /// <summary>Whether a newer member list in <c>/zookeeper/config</c> counts although the list comes from a <c>zoo.cfg</c>.</summary>
+    internal bool NeedsStoredList { get; set; }
+
     /// <summary>The member list at startup, or null for a standalone server.</summary>
     internal QuorumConfiguration? Members { get; set; }
 

@@ -84,15 +84,29 @@ internal static class ExpectedData
     /// Returns advice for a member with no data and no <c>initialize</c> file. Such a member does not vote, so an ensemble of them can wait
     /// for a leader forever.
     /// </summary>
-    public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
-        ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
-          + "every listed voter runs and has no data either. If the members with data are too few for a quorum, see 'Replace a member "
-          + "that lost its data' in docs/server/ensembles.md"
-        : $"There is no data in '{storage.SnapshotFiles}', and db.autocreate is off: this member does not vote until it has synchronized "
-          + "with a leader. If the whole ensemble is new, stop all members, create an empty file such as "
-          + $"'{PermissionIn(storage.DataDirectory)}' on each, and start them. If one member has data, create the file on only as many "
-          + "others as it needs for a quorum (one, in an ensemble of three). Otherwise the empty members can form a quorum on their own, "
-          + "and the data is lost";
+    public static string ExplainMissing(StorageOptions storage, bool bootstraps, bool isOnlyVoter)
+    {
+        string missing = $"There is no data in '{storage.SnapshotFiles}'";
+        string permission = PermissionIn(storage.DataDirectory);
+        if (bootstraps)
+        {
+            return $"{missing}. This member does not vote until it has synchronized with a leader, or until every listed voter runs and has no "
+                + "data either. If the members with data are too few for a quorum, see 'Replace a member that lost its data' in "
+                + "docs/server/ensembles.md";
+        }
+
+        if (isOnlyVoter)
+        {
+            return $"{missing}, and db.autocreate is off. This member is the only voter in its list, so no leader can give it the data. If the "
+                + "ensemble has other members, list them and restart this one. If it has none, restore a backup, or create the empty file "
+                + $"'{permission}' and restart to begin a new, empty ensemble";
+        }
+
+        return $"{missing}, and db.autocreate is off: this member does not vote until it has synchronized with a leader. If the whole ensemble is "
+            + $"new, stop all members, create an empty file such as '{permission}' on each, and start them. If one member has data, create the "
+            + "file on only as many others as it needs for a quorum (one, in an ensemble of three). Otherwise the empty members can form a quorum "
+            + "on their own, and the data is lost";
+    }
 
     /// <summary>
     /// The path of the <c>initialize</c> file, which permits a start without data. Apache reads the file from the log directory, but
