@@ -15,5 +15,7 @@ internal static class JoinPlaceholder
 
     public static bool IsFor(long id, QuorumMember member) => member.Equals(For(id, member.Addresses[0].Host));
 
+    public static bool IsOne(QuorumMember member) => IsFor(member.Id - IdOffset, member);
+
     public static bool IsListed(long id, QuorumConfiguration list) => list.Members.Any(member => IsFor(id, member));
 }

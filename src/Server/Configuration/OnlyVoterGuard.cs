@@ -77,8 +77,13 @@ internal sealed class OnlyVoterGuard
 
     private bool HasOtherVoters(QuorumConfiguration list) => list.Members.Any(member => member.IsParticipant && member.Id != _own.Id);
 
-    // The dynamic files cover lost data and the data of earlier releases. Without reconfiguration, no server has kept them current.
-    private QuorumConfiguration? ReadSaved() => _last.Read() ?? (_options.ReconfigEnabled ? _files.ReadNewest() : null);
+    /// <summary>The dynamic files cover lost data, and changes that an earlier release made. Only reconfiguration keeps them current.</summary>
+    private QuorumConfiguration? ReadSaved()
+    {
+        QuorumConfiguration? last = _last.Read();
+        QuorumConfiguration? dynamic = _options.ReconfigEnabled ? _files.ReadNewest() : null;
+        return last is null || dynamic?.Version >= last.Version ? dynamic : last;
+    }
 
     private void KeepListed(Action<string> warn)
     {
@@ -92,7 +97,7 @@ internal sealed class OnlyVoterGuard
     {
         // With the version of the tree's list, the decision also holds at later starts, when the tree may still show that list.
         _last.Keep(_listed.WithVersion(Math.Max(_listed.Version, stored?.Version ?? 0)));
-        _files.DeleteNext();
+        _files.DeleteNewerThan(_listed);
         Ensemble.Proposed = null;
         Ensemble.OverridesStoredList = true;
         warn($"This server is now the only voter, as the file '{_permission}' allowed. Do not start former voters with their data");

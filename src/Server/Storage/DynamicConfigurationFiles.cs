@@ -67,12 +67,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
     public QuorumConfiguration? ReadNewest(long before = long.MaxValue)
     {
-        long newest = disk.List(Path.GetDirectoryName(_static)!)
-            .Where(file => file.Name == Path.GetFileName(PathOf(VersionOf(file.Name))))
-            .Select(static file => VersionOf(file.Name))
-            .Where(version => version < before)
-            .DefaultIfEmpty()
-            .Max();
+        long newest = ListVersions().Where(version => version < before).DefaultIfEmpty().Max();
         return newest > 0 ? ReadCommitted(PathOf(newest)) : null;
     }
 
@@ -85,6 +80,14 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
 
     /// <summary>Deletes a proposed configuration that can no longer be committed.</summary>
     public void DeleteNext() => SmallFile.Remove(disk, NextPath);
+
+    /// <summary>Deletes the proposed configuration and the committed ones that an operator has replaced with an older or unversioned one.</summary>
+    public void DeleteNewerThan(QuorumConfiguration configuration)
+    {
+        DeleteNext();
+        foreach (long version in ListVersions().Where(version => version > configuration.Version))
+            SmallFile.Remove(disk, PathOf(version));
+    }
 
     /// <summary>
     /// Saves a committed configuration in three steps: writes the dynamic file, points the static file to it, and deletes the proposal
@@ -163,6 +166,14 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
             throw new DataDirectoryException($"'{path}' is not a valid ensemble configuration: {wrong.Message}");
         }
     }
+
+    private long[] ListVersions() =>
+    [
+        .. from file in disk.List(Path.GetDirectoryName(_static)!)
+           let version = VersionOf(file.Name)
+           where file.Name == Path.GetFileName(PathOf(version))
+           select version,
+    ];
 
     private void Replace(string path, string text) => SmallFile.Replace(disk, path + UnfinishedSuffix, path, text, model: _static);
 }

@@ -157,6 +157,33 @@ public sealed class OutdatedFileTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_server_that_shrank_to_one_after_a_rollback_leads_alone_although_its_record_has_three_voters()
+    {
+        await ApplyAsync(Change.Grown);
+        string record = await File.ReadAllTextAsync(_hosts.PathOf(1, Record));
+        await _hosts.RemoveAsync(3);
+        await _hosts.RemoveAsync(2);
+
+        await File.WriteAllTextAsync(_hosts.PathOf(1, Record), record);
+
+        Assert.True(await RedeployAsync(Slip.ZooCfg));
+    }
+
+    [Fact]
+    public async Task A_new_ensemble_on_the_host_of_a_former_member_needs_the_permission_only_once()
+    {
+        await ApplyAsync(Change.Grown);
+        await _hosts.KillAsync(1, 2, 3);
+        Apply(Slip.ZooCfg | Slip.Initialize | Slip.LostData);
+        _hosts.Touch(1, Permission);
+
+        await _hosts.StartAsync(1);
+
+        await _hosts.CreateAsync("/new");
+        Assert.True(await RedeployAsync(Slip.ZooCfg));
+    }
+
+    [Fact]
     public async Task A_permission_that_is_not_needed_is_deleted_and_does_not_apply_later()
     {
         await ApplyAsync(Change.Grown);
