@@ -27,6 +27,19 @@ internal sealed class FolderOptions
         folder.RequireSameEnsemble();
         return folder;
     }
+
+    /// <summary>Returns null for a folder that is unreadable or belongs to another ensemble.</summary>
+    public async Task<EnsembleFolder?> TryOpenAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await OpenAsync(call, cancellationToken);
+        }
+        catch (Exception e) when (e is CliException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 }
 
 /// <summary>The folder that <c>init</c> wrote, with the certificate authorities and the files of each certificate's holder.</summary>

@@ -28,6 +28,11 @@ internal sealed class Admission(Invocation call, ICoordinationClient client, Quo
     public static QuorumMember[] Without(QuorumConfiguration list, long id) =>
         [.. list.Members.Where(member => member.Id != id && !JoinPlaceholder.IsFor(id, member))];
 
+    /// <summary>Returns the list without the temporary entries of any server. A list with groups has none.</summary>
+    public static QuorumConfiguration WithoutPending(QuorumConfiguration list) => list.IsHierarchical
+        ? list
+        : new(list.Members.Where(member => !JoinPlaceholder.IsOne(member) && !IsPending(list, member.Id)), list.Version);
+
     /// <summary>Returns the list in which the server votes. After a failure or an interruption, removes the temporary entries.</summary>
     public async Task<QuorumConfiguration> RunAsync(QuorumConfiguration current, CancellationToken cancellationToken)
     {

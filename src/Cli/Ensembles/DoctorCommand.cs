@@ -132,6 +132,7 @@ internal sealed class DoctorCommand : CliCommand
         findings.AddRange(await protection.RootsAsync(cancellationToken));
         findings.AddRange(await LedgerChecks.RunAsync(client, status, cancellationToken));
         findings.AddRange(await AccessChecks.RunAsync(call, client, registry, _folder, cancellationToken));
+        findings.AddRange(await FolderCheck.RunAsync(call, client, _folder, cancellationToken));
         findings.AddRange(await ApplicationChecks.RunAsync(client, tree.Map, cancellationToken));
         await UsageChecks.AddQuotasAsync(findings, client, status, protection, registry, cancellationToken);
     }

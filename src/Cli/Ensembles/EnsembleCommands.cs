@@ -11,6 +11,6 @@ internal static class EnsembleCommands
         new TransferCommand(),
         new CommandGroup(
             "members", "List, add or remove the members of an ensemble.",
-            new ListMembersCommand(), new PrepareMemberCommand(), new AddMemberCommand(), new RemoveMemberCommand()),
+            new ListMembersCommand(), new PrepareMemberCommand(), new AddMemberCommand(), new RemoveMemberCommand(), new RefreshMembersCommand()),
     ];
 }

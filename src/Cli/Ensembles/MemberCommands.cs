@@ -67,6 +67,7 @@ internal sealed class AddMemberCommand : CliCommand
         {
             call.Output.Note(Invariant($"Member {joining.Id} is already in the ensemble."));
             Membership.Show(call, current);
+            await FolderLists.RefreshAfterChangeAsync(call, current, cancellationToken);
             await AdministratorContext.AddAsync(call, joining, cancellationToken);
             return ExitCodes.Success;
         }
@@ -84,11 +85,13 @@ internal sealed class AddMemberCommand : CliCommand
 
         await CheckAgainstFolderAsync(call, joining, others, isNew: existing is null, cancellationToken);
         bool isNewVoter = existing is null && joining.IsParticipant;
-        if (isNewVoter && !call.Get(_force) && await ChangeGuard.NeedsAdmissionAsync(call, current, joining, cancellationToken))
-            Membership.ShowChanged(call, await new Admission(call, client, joining, call.Get(_wait) ?? DefaultWait).RunAsync(current, cancellationToken));
-        else
-            await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
+        bool needsAdmission = isNewVoter && !call.Get(_force) && await ChangeGuard.NeedsAdmissionAsync(call, current, joining, cancellationToken);
+        QuorumConfiguration changed = needsAdmission
+            ? await new Admission(call, client, joining, call.Get(_wait) ?? DefaultWait).RunAsync(current, cancellationToken)
+            : await Membership.ChangeAsync(call, client, current, [.. others, joining], call.Get(_force), cancellationToken);
+        Membership.ShowChanged(call, changed);
         call.Output.Note(Invariant($"Added member {joining.Id}. Check with 'coordination status' that it follows the leader."));
+        await FolderLists.RefreshAfterChangeAsync(call, changed, cancellationToken);
         if (existing is null)
             await AdministratorContext.AddAsync(call, joining, cancellationToken);
         else
@@ -158,8 +161,10 @@ internal sealed class RemoveMemberCommand : CliCommand
         if (!Array.Exists(others, static member => member.IsParticipant))
             throw new CliException(ExitCodes.Rejected, Invariant($"Member {id} is the last voter, so it cannot be removed."));
 
-        await Membership.ChangeAsync(call, client, current, others, call.Get(_force), cancellationToken);
+        QuorumConfiguration changed = await Membership.ChangeAsync(call, client, current, others, call.Get(_force), cancellationToken);
+        Membership.ShowChanged(call, changed);
         call.Output.Note(Invariant($"Removed member {id}. You can now stop it."));
+        await FolderLists.RefreshAfterChangeAsync(call, changed, cancellationToken);
         if (current.Find(id) is { } leaving)
             await AdministratorContext.RemoveAsync(call, leaving, cancellationToken);
         return ExitCodes.Success;

@@ -25,6 +25,8 @@ internal sealed class MemberFolder
         _entries = EditedText.ParseProperties(_text);
     }
 
+    public string Name => Path.GetFileName(_directory);
+
     public IEnumerable<string> Keys => _entries.Select(static entry => entry.Key).Distinct(StringComparer.Ordinal);
 
     public int? TlsPort => Port(TlsPortKey);
@@ -39,6 +41,27 @@ internal sealed class MemberFolder
 
     /// <summary>Whether the member runs on this machine, from this folder.</summary>
     public bool RunsInPlace => Path.GetFileName(ConfigDirectory) == Path.GetFileName(_directory);
+
+    /// <summary>Whether a server runs from this folder. If it does so through a link or a mount, its copy of <c>zoo.cfg</c> shows that.</summary>
+    public bool IsInUse =>
+        File.Exists(new DynamicConfigurationFiles(PhysicalDisk.Instance, PathOf("zoo.cfg")).BackupPath)
+        || ConfigDirectory == Path.GetFullPath(_directory).Replace('\\', '/');
+
+    /// <summary>The member list in <c>zoo.cfg</c>, or null if it is invalid. It is empty if the settings name a dynamic file instead.</summary>
+    public QuorumConfiguration? Members
+    {
+        get
+        {
+            try
+            {
+                return QuorumConfiguration.Parse(_entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
+            }
+            catch (QuorumConfigurationException)
+            {
+                return null;
+            }
+        }
+    }
 
     public static string NameOf(long id) => Invariant($"member-{id}");
 
@@ -56,17 +79,19 @@ internal sealed class MemberFolder
         where !IsMembership(entry.Key) && ValueOf(entry).StartsWith($"{ConfigDirectory}/", StringComparison.Ordinal)
         select ValueOf(entry)[(ConfigDirectory!.Length + 1)..];
 
+    public bool Lists(QuorumConfiguration members) => Members?.HasSameMembers(members) == true;
+
     public bool HasCertificateFor(string host) =>
         CertificateFile.TryDescribe(PathOf("member.pem")) is not null
         && CertificateFile.HostsOf(CertificateFile.Read(PathOf("member.pem"))).Contains(host, StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Returns the text of <c>zoo.cfg</c> without its heading and its member list. Comments and unchanged lines stay as they are.</summary>
+    /// <summary>Returns the text of <c>zoo.cfg</c> for a member and a member list. Comments and unchanged lines stay as they are.</summary>
     /// <param name="translate">Returns the new value for a key and its value, or null to leave the setting out.</param>
-    public string Rewrite(Func<string, string, string?> translate)
+    public string Rewrite(long id, QuorumConfiguration members, Func<string, string, string?> translate)
     {
         Dictionary<int, PropertyEntry> starts = _entries.ToDictionary(static entry => entry.Line - 1);
         string[] lines = _text.TrimEnd('\n').Split('\n');
-        var text = new StringBuilder();
+        var text = new StringBuilder(Invariant($"# Member {id}. The server rewrites this file when the members change.\n"));
         bool isKept = true;
         for (int i = lines[0].StartsWith("# Member ", StringComparison.Ordinal) ? 1 : 0; i < lines.Length; i++)
         {
@@ -86,7 +111,7 @@ internal sealed class MemberFolder
                 text.Append(lines[i]).Append('\n');
         }
 
-        return text.ToString();
+        return text.Append(members.ToFileText(withVersion: false)).Append('\n').ToString();
     }
 
     private static bool IsMembership(string key) => QuorumConfiguration.IsKey(key) || key is DynamicConfigurationFiles.Key or "peerType";

@@ -24,8 +24,8 @@ internal static class Membership
         Arity = ArgumentArity.Zero,
     };
 
-    /// <summary>Replaces and prints the member list. Fails if the change is unsafe or the list was changed concurrently.</summary>
-    public static async Task ChangeAsync(
+    /// <summary>Replaces the member list, and returns the new one. Fails if the change is unsafe or the list was changed concurrently.</summary>
+    public static async Task<QuorumConfiguration> ChangeAsync(
         Invocation call, ICoordinationClient client, QuorumConfiguration current, QuorumMember[] members, bool force,
         CancellationToken cancellationToken)
     {
@@ -35,7 +35,7 @@ internal static class Membership
 
         if (!force)
             await ChangeGuard.RequireSafeAsync(call, current, new(members, current.Version), cancellationToken);
-        ShowChanged(call, await ReplaceAsync(client, current, members, cancellationToken));
+        return await ReplaceAsync(client, current, members, cancellationToken);
     }
 
     /// <summary>Replaces the member list without a safety check, and returns the new one. Fails if the list was changed concurrently.</summary>

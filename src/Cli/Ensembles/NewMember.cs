@@ -138,11 +138,7 @@ internal sealed class NewMember
             : (_model.ConfigDirectory!, _model.Setting("dataDir") ?? EnsemblePlan.DefaultDataDirectory);
     }
 
-    private string Configuration()
-    {
-        string members = string.Concat(_current.Members.Append(Line).Select(static member => Invariant($"server.{member.Id}={member}\n")));
-        return Invariant($"# Member {Line.Id}. The server rewrites this file when the members change.\n{_model.Rewrite(Translate)}{members}");
-    }
+    private string Configuration() => _model.Rewrite(Line.Id, new([.. Admission.WithoutPending(_current).Members, Line], version: 0), Translate);
 
     private string? Translate(string key, string value) => key switch
     {

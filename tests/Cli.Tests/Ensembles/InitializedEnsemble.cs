@@ -12,11 +12,11 @@ internal sealed class InitializedEnsemble(TestTool tool, EmbeddedEnsemble ensemb
 
     public string PlainConnectionString => ensemble.ConnectionString;
 
-    public static async Task<InitializedEnsemble> StartAsync()
+    public static async Task<InitializedEnsemble> StartAsync(params string[] initOptions)
     {
         var tool = new TestTool();
-        int[] ports = LoopbackPort.Free(3);
-        await tool.SucceedAsync("init", "--client-port", string.Join(',', ports));
+        int[] ports = LoopbackPort.Free(initOptions.Contains("--members") ? 1 : 3);
+        await tool.SucceedAsync(["init", "--client-port", string.Join(',', ports), .. initOptions]);
         EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(1, new()
         {
             Configure = (_, options) =>

@@ -133,6 +133,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await using InitializedEnsemble initialized = await InitializedEnsemble.StartAsync();
         string prepare = $"members prepare 4=127.0.0.1:{ports[1]}:{ports[2]} --tls-port {ports[3]} --json";
         Record(prepare, await initialized.Tool.SucceedAsync(prepare.Split(' ')));
+        Record("members refresh", await initialized.Tool.SucceedAsync("members", "refresh", "--json"));
     }
 
     private async Task RunApplicationCommandsAsync()
