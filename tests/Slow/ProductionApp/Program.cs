@@ -36,6 +36,7 @@ app.MapGet("/pay/{id:int}", static async (int id, ICoordinationClient client, Ca
     (await client.CreateOrSetAsync($"/payments/{id}", "paid", ct)).Version).RequireLock("payments/{id}");
 app.MapGet("/locked", static () => "locked").RequireLock("shared", TimeSpan.FromSeconds(5));
 app.MapGet("/locked/{id}", static (string id) => "locked").RequireLock("locked/{id}");
+app.MapGet("/exclusive", ExclusiveWork.RunAsync).RequireLock("exclusive", TimeSpan.FromSeconds(5));
 app.MapGet("/protect/{text}", static (string text, IDataProtectionProvider keys) => keys.CreateProtector("test").Protect(text));
 app.MapGet("/cache/{key}/{fresh}", static (string key, string fresh, HybridCache cache, CancellationToken ct) =>
     cache.GetOrCreateAsync(key, _ => ValueTask.FromResult(fresh), cancellationToken: ct));

@@ -17,7 +17,8 @@ public sealed class ProductionApplication(RunningProcess process, HttpClient htt
     public Task WaitForAsync(string path, string expected) =>
         Eventually.HoldsAsync(async () => (await SendAsync(path)).Body == expected, () => $"{path} is not '{expected}'.\n{Process.Output}");
 
-    private async Task<(bool IsSuccess, string Body)> SendAsync(string path)
+    /// <summary>Sends a request that may fail.</summary>
+    public async Task<(bool IsSuccess, string Body)> SendAsync(string path)
     {
         using HttpResponseMessage response = await http.GetAsync(new Uri(address, path), CurrentTest.Cancellation);
         return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(CurrentTest.Cancellation));

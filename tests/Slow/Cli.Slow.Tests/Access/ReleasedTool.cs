@@ -3,13 +3,20 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Access;
 
-/// <summary>Runs the tool of release 0.3.0 as the administrator. Skips the current test if that tool is not built.</summary>
+/// <summary>The tools of earlier releases. The current test is skipped if its tool is not built.</summary>
 internal static class ReleasedTool
 {
+    public static string PathOf(string release)
+    {
+        string tool = RepositoryRoot.Combine($"artifacts/release/{release}/Cli/Coordination.Cli");
+        Assert.SkipWhen(!File.Exists(tool) && Environment.GetEnvironmentVariable(Peers.RequiredVariable) != "1", $"Run eng/build-release.sh {release} Cli.");
+        return tool;
+    }
+
+    /// <summary>Runs the tool of release 0.3.0 as the administrator.</summary>
     public static async Task RunAsync(SecuredServer server, params string[] lines)
     {
-        string tool = RepositoryRoot.Combine("artifacts/release/0.3.0/Cli/Coordination.Cli");
-        Assert.SkipWhen(!File.Exists(tool) && Environment.GetEnvironmentVariable(Peers.RequiredVariable) != "1", "Run eng/build-release.sh 0.3.0 Cli.");
+        string tool = PathOf("0.3.0");
         foreach (string line in lines)
         {
             await ProcessRunner.CheckAsync(

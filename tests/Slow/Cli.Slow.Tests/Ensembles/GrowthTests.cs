@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Coordination.Cli.Slow.Tests.Access;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
@@ -7,12 +8,21 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 [Collection(nameof(Exclusive))]
 public sealed class GrowthTests
 {
-    [Fact]
-    public async Task No_lock_request_fails_while_one_server_restarts_grows_to_three_and_is_killed()
+    private const string ThreeVoters = "1 voter, 2 voter, 3 voter";
+
+    /// <summary>The last release whose tool left the members' folders outdated.</summary>
+    private const string EarlierRelease = "0.6.0";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_lock_request_fails_and_no_holders_overlap_while_one_server_grows_to_three_and_is_redeployed_and_rebuilt(bool isUpgraded)
     {
         await using NamedHosts hosts = await NamedHosts.CreateAsync();
         hosts.ServerArguments = [];
+        Use(hosts, isUpgraded ? ReleasedTool.PathOf(EarlierRelease) : ProductionEnsemble.CurrentTool);
         await hosts.InitAsync(members: 1);
+        await hosts.ShellAsync("cp -R ensemble/member-1 first-copy");
         await hosts.SucceedAsync("app add orders");
         ProductionApplication first = await hosts.StartApplicationAsync("orders");
         await using var requests = new LockRequests(first);
@@ -21,6 +31,117 @@ public sealed class GrowthTests
         await hosts.ServeAsync(1);
         await requests.ProgressAsync();
 
+        await GrowAsync(hosts);
+        Assert.Contains("zk3.example:2281", await hosts.SucceedAsync("status"), StringComparison.Ordinal);
+        requests.SendTo(await hosts.StartApplicationAsync("orders", "zk2.example:2281,zk3.example:2281"));
+        await requests.ProgressAsync();
+
+        // If the ensemble splits, these instances are on different sides.
+        await using var rivals = new RivalRequests(first, requests.Target);
+        await rivals.ProgressAsync();
+        if (isUpgraded)
+        {
+            Use(hosts, ProductionEnsemble.CurrentTool);
+            await hosts.ServeAsync(2);
+            await CheckAsync();
+            await hosts.ServeAsync(3);
+            await CheckAsync();
+        }
+
+        await hosts.ShellAsync("cp -RT first-copy host-1");
+        await hosts.ServeAsync(1);
+        await CheckAsync();
+        if (isUpgraded)
+            await RepairFoldersAsync(hosts);
+
+        await hosts.KillAsync(1);
+        await requests.ProgressAsync();
+        await hosts.ShellAsync("rm -r host-1");
+        await hosts.DeployAsync(1);
+        await CheckAsync();
+
+        await hosts.KillAsync(1);
+        await hosts.ShellAsync("rm -r host-1; cp -R ensemble/member-1 host-1; rm -f host-1/data/initialize");
+        await hosts.ServeAsync(1);
+        await CheckAsync();
+        Assert.DoesNotContain("member-folder", (await hosts.RunAsync("doctor --json")).Output, StringComparison.Ordinal);
+
+        async Task CheckAsync()
+        {
+            await hosts.WaitForVotersAsync(3);
+            await requests.ProgressAsync();
+            await rivals.ProgressAsync();
+            Assert.Equal(ThreeVoters, await hosts.MembersAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_grown_ensemble_survives_lost_disks_a_restore_and_a_rollback_and_shrinks_to_one()
+    {
+        await using NamedHosts hosts = await NamedHosts.CreateAsync();
+        await hosts.InitAsync(members: 1);
+        await hosts.ShellAsync("cp -R ensemble/member-1 first-copy");
+        await hosts.SucceedAsync("app add orders");
+        await GrowAsync(hosts);
+        await hosts.SucceedAsync("create /kept");
+
+        await LoseDataAsync(1);
+        await hosts.ServeAsync(1);
+        await CheckAsync();
+
+        await LoseDataAsync(2);
+        await LoseDataAsync(3);
+        await hosts.ShellAsync("touch host-2/data/initialize");
+        await hosts.ServeAsync(2);
+        await hosts.ServeAsync(3);
+        await CheckAsync();
+
+        await RestoreOntoNewDisksAsync(hosts);
+        await CheckAsync();
+
+        await hosts.ShellAsync("rm host-1/zoo.cfg*; cp -RT first-copy host-1");
+        await hosts.ServeAsync(1);
+        await CheckAsync();
+
+        hosts.Server = [ReleasedTool.PathOf(EarlierRelease), "serve"];
+        for (int id = 1; id <= 3; id++)
+        {
+            await hosts.ServeAsync(id);
+            await CheckAsync();
+        }
+
+        Use(hosts, ProductionEnsemble.CurrentTool);
+        foreach (string command in await ReadCommandsAsync("Shrink from three members to one"))
+            await hosts.SucceedAsync(command);
+        await hosts.KillAsync(2);
+        await hosts.KillAsync(3);
+        await hosts.DeployAsync(1);
+        await hosts.SucceedAsync("set /kept alone");
+        Assert.Equal("1 voter", await hosts.MembersAsync());
+
+        async Task LoseDataAsync(int id)
+        {
+            await hosts.KillAsync(id);
+            await hosts.ShellAsync($"rm -r host-{id}/data/*; echo {id} > host-{id}/data/myid");
+        }
+
+        async Task CheckAsync()
+        {
+            await hosts.WaitForVotersAsync(3);
+            await hosts.SucceedAsync("set /kept changed --context production --server zk1.example:2281");
+            Assert.Contains("can take 1 more failure", await hosts.SucceedAsync("status"), StringComparison.Ordinal);
+            Assert.Equal(ThreeVoters, await hosts.MembersAsync());
+        }
+    }
+
+    private static void Use(NamedHosts hosts, string tool)
+    {
+        hosts.Tool = tool;
+        hosts.Server = [tool, "serve"];
+    }
+
+    private static async Task GrowAsync(NamedHosts hosts)
+    {
         foreach (string command in await ReadCommandsAsync("Grow from one server to three"))
         {
             if (command.StartsWith("serve ", StringComparison.Ordinal))
@@ -34,14 +155,29 @@ public sealed class GrowthTests
             }
         }
 
-        Assert.Equal("1 voter, 2 voter, 3 voter", await hosts.MembersAsync());
-        Assert.Contains("zk3.example:2281", await hosts.SucceedAsync("status"), StringComparison.Ordinal);
-        requests.SendTo(await hosts.StartApplicationAsync("orders"));
-        await requests.ProgressAsync();
-        await first.Process.StopAsync(Hang.Limit);
+        Assert.Equal(ThreeVoters, await hosts.MembersAsync());
+    }
 
-        await hosts.KillAsync(1);
-        await requests.ProgressAsync();
+    private static async Task RepairFoldersAsync(NamedHosts hosts)
+    {
+        string findings = await hosts.ExpectAsync(ExitCodes.CheckFailed, "doctor --strict");
+        Assert.Contains("outdated in member-1, member-2, member-3", findings, StringComparison.Ordinal);
+        await hosts.SucceedAsync(findings.Split("To update them, run: coordination ")[1].Split('\n')[0]);
+    }
+
+    private static async Task RestoreOntoNewDisksAsync(NamedHosts hosts)
+    {
+        await hosts.SucceedAsync("backup grown.snapshot");
+        for (int id = 1; id <= 3; id++)
+        {
+            await hosts.KillAsync(id);
+            await hosts.ShellAsync($"rm -r host-{id}; cp -R ensemble/member-{id} host-{id}");
+        }
+
+        await hosts.SucceedAsync("restore grown.snapshot --data-dir host-1/data --data-dir host-2/data --data-dir host-3/data");
+        for (int id = 1; id <= 3; id++)
+            await hosts.ServeAsync(id);
+        await Eventually.HoldsAsync(async () => (await hosts.RunAsync("end-hold --yes")).ExitCode == ExitCodes.Success, hosts.ToString);
     }
 
     private static async Task<IEnumerable<string>> ReadCommandsAsync(string heading)
@@ -65,6 +201,8 @@ public sealed class GrowthTests
             _target = target;
             _sending = SendAllAsync();
         }
+
+        public ProductionApplication Target => _target;
 
         public void SendTo(ProductionApplication target) => _target = target;
 

@@ -17,6 +17,8 @@ internal sealed class NamedHosts(DividedNetwork network) : IAsyncDisposable
 
     public TempDirectory Directory { get; } = new("hosts-");
 
+    public string Tool { get; set; } = ProductionEnsemble.CurrentTool;
+
     /// <summary>The server's command, without its configuration file.</summary>
     public IReadOnlyList<string> Server { get; set; } = [ProductionEnsemble.CurrentTool, "serve"];
 
@@ -81,7 +83,7 @@ internal sealed class NamedHosts(DividedNetwork network) : IAsyncDisposable
     }
 
     public RunningProcess StartTool(string arguments) =>
-        Start([ProductionEnsemble.CurrentTool, .. arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
+        Start([Tool, .. arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
 
     public async Task<RunningProcess> RunAsync(string arguments)
     {
@@ -115,11 +117,14 @@ internal sealed class NamedHosts(DividedNetwork network) : IAsyncDisposable
         ToString);
 
     /// <summary>Starts an instance with a copy of the application's current files, and waits until it is healthy.</summary>
-    public async Task<ProductionApplication> StartApplicationAsync(string name)
+    /// <param name="servers">The only servers that the instance knows, or null for those in its files.</param>
+    public async Task<ProductionApplication> StartApplicationAsync(string name, string? servers = null)
     {
         const string Listening = "Now listening on: ";
         string folder = $"instance-{_processes.Count}";
         await ShellAsync($"cp -R ensemble/apps/{name} {folder}");
+        if (servers is not null)
+            await ShellAsync($"sed -i 's/zk[0-9][^/\"]*/{servers}/' {folder}/appsettings.Production.json");
         RunningProcess process = Start(
         [
             ProductionEnsemble.CurrentApplication, "--name", name, "--urls", "http://127.0.0.1:0", "--contentRoot", Directory.Combine(folder),
