@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Coordination.Server.Configuration;
 
 /// <summary>Finds the settings that let a client get around TLS, inherited ACLs or a revocation.</summary>
@@ -10,10 +12,10 @@ internal static class IsolationWarnings
             yield return "the settings have a TLS port and no clientPort, but port 2181 still accepts clients without TLS on loopback. To close it, "
                 + "also call AddCoordinationServer(options => options.PlainPort = false). To open it on clientPortAddress, set clientPort";
         }
-        else if (HasDefaultPlainPortFromCode(options))
+        else if (HasPlainPortByDefault(options))
         {
-            yield return "the settings have a TLS port and no clientPort, but port 2181 accepts clients without TLS, because code or options "
-                + "binding sets Port or PlainPort. To close it, set PlainPort to false. If you need it, set clientPort";
+            yield return $"a TLS port is set, but port 2181 on {options.ListenAddress} also accepts clients without TLS or a certificate, because "
+                + "code and options binding leave it open by default. To close it, set PlainPort to false. If you need it, set PlainPort to true";
         }
 
         if (options.Security.IgnoreRevocations)
@@ -28,11 +30,10 @@ internal static class IsolationWarnings
             yield return Prefix + "dump, wchc and wchp show znode paths to every client. Leave them out of 4lw.commands.whitelist";
     }
 
-    /// <summary>The configuration binder writes every default back, which looks like a request for the port.</summary>
-    private static bool HasDefaultPlainPortFromCode(CoordinationServerOptions options)
+    /// <summary>On loopback, the default port is worth a warning only if the same keys in a <c>zoo.cfg</c> would close it.</summary>
+    private static bool HasPlainPortByDefault(CoordinationServerOptions options)
     {
-        bool isInSettings = options.SectionHasClientPort || options.Ensemble.Servers.Values.Any(static member => member?.ClientAddress is not null);
-        bool isOpen = options is { PlainPort: true, Port: 2181, Tls: { Port: not null, OnClientPort: false } };
-        return options.SectionHasTlsPort && isOpen && !isInSettings;
+        bool isOpen = options is { PlainPort: true, IsPlainPortDeliberate: false, Tls: { Port: not null, OnClientPort: false } };
+        return isOpen && (options.SectionHasTlsPort || !IPAddress.IsLoopback(options.ListenAddress));
     }
 }

@@ -32,7 +32,6 @@ internal static class SectionReader
                     report.Add($"{where}: unknown setting. Use myid or a zoo.cfg key such as dataDir, clientPort or server.1");
             });
             options.SectionHasTlsPort |= NamesTlsPort(key, options.Ensemble);
-            options.SectionHasClientPort |= ServerSettings.SpellingOf(key) == "clientPort";
         }
 
         reader.Complete();

@@ -20,7 +20,15 @@ public sealed partial class CoordinationServerOptions
 
     /// <summary>The port to listen on (<c>clientPort</c>). 0 picks a free port.</summary>
     /// <value>0 to 65535. Default: 2181.</value>
-    public int Port { get; set => (field, IsPlainPortChosen) = (value, true); } = 2181;
+    public int Port
+    {
+        get => NoteRead(nameof(Port), field);
+        set
+        {
+            NoteAssignment(nameof(Port), isUnchanged: value == field);
+            field = value;
+        }
+    } = 2181;
 
     /// <summary>The maximum number of connections waiting to be accepted (<c>clientPortListenBacklog</c>).</summary>
     /// <value>0 or more. Null means 4096, or the system's limit if that is lower. Default: null.</value>
