@@ -49,8 +49,10 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
 
         if (members.Members.FirstOrDefault(static member => member.Addresses.Count > 1) is { } several)
             warn(Invariant($"{source}: server.{several.Id} has more than one address. A Coordination member listens only on its first address"));
-        if (voters <= 2)
-            warn(Invariant($"{source}: an ensemble of {voters} voters cannot tolerate a server failure. Use at least 3"));
+
+        // The message for one voter depends on the stored data, so OneVoter reports it after recovery.
+        if (voters == 2)
+            warn($"{source}: an ensemble of 2 voters cannot tolerate a server failure. Use at least 3");
         else if (voters % 2 == 0)
             warn(Invariant($"{source}: {voters} voters tolerate no more failures than {voters - 1}. Use an odd number"));
         return true;

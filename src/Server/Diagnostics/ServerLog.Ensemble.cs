@@ -57,6 +57,10 @@ internal sealed partial class ServerLog
         "Cannot listen on this server's new address in the member list ({Own}): {Reason}. The server tries again at its next start")]
     private static partial void LogNotListening(ILogger logger, string own, string reason);
 
+    [LoggerMessage(719, LogLevel.Information,
+        "The ensemble has one voter, so it cannot tolerate a server failure. Keep backups on another machine, or add two voters")]
+    private static partial void LogOneVoter(ILogger logger);
+
     [LoggerMessage(720, LogLevel.Warning,
         "Lost the leader (server {Sid}): {Reason}. Starting an election; requests wait until it ends. If you did not stop that server, "
         + "check its log and the network")]
@@ -97,6 +101,8 @@ internal sealed partial class ServerLog
 
     public void Member(QuorumMember own, QuorumConfiguration members, int accepted, int current) =>
         LogMember(logger, Invariant($"server.{own.Id}={own}"), members.Members.Count, accepted, current);
+
+    public void OneVoter() => LogOneVoter(logger);
 
     public void ElectionUnreachable(long sid, string reason) => LogElectionUnreachable(logger, sid, reason);
 

@@ -4,6 +4,7 @@ using Coordination.Server.Admin;
 using Coordination.Server.Configuration;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
+using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Backup;
@@ -55,7 +56,7 @@ internal sealed class ServerHost : IAsyncDisposable
         {
             Replica replica = _member is null
                 ? ReplicaRecovery.Run(_storage, options, clock, _log, _metrics)
-                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, _member.MembershipFor, options, clock, _log, _metrics);
+                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, MembershipFor, options, clock, _log, _metrics);
             ExpectedData.Confirm(disk, storage);
             disk.Started();
 
@@ -265,6 +266,13 @@ internal sealed class ServerHost : IAsyncDisposable
         ILoopRunner runner = poll
             ?? (isMember ? new DedicatedThreadRunner(SleepingClock(clock)) : (ILoopRunner)new PostingThreadRunner(SleepingClock(clock)));
         return clock.IsManual ? new ManualTimeRunner(runner, clock, isMember) : runner;
+    }
+
+    private EnsembleMembership MembershipFor(RecoveredMember found)
+    {
+        EnsembleMembership membership = _member!.MembershipFor(found);
+        OneVoter.Report(_member.Members, ReconfigOperation.ReadFromTree(found.State.Tree), _log);
+        return membership;
     }
 
     private async Task ListenAsync(CoordinationServerOptions options, Watchdog? watchdog, CancellationToken cancellationToken)

@@ -63,7 +63,7 @@ public sealed class InitTests
         Assert.Contains("schedule a backup", result.Output, StringComparison.Ordinal);
         string file = Path.Combine(Assert.Single(Directory.GetDirectories(tool.Directory.Combine("ensemble"), "member-*")), "zoo.cfg");
         ServerConfiguration read = ServerConfiguration.Read(file, [], new Dictionary<string, string>());
-        Assert.Contains("cannot tolerate a server failure", Assert.Single(read.Warnings), StringComparison.Ordinal);
+        Assert.Empty(read.Warnings);
         Assert.Equal((1, 2281, false), (read.Options.Ensemble.MyId, read.Options.Tls.Port, read.Options.PlainPort));
         Assert.Contains("quorumListenOnAllIPs=true", await File.ReadAllLinesAsync(file, Cancellation));
         Assert.Equal(["standaloneEnabled=false", "server.1=zk1.example:2888:3888"], (await File.ReadAllLinesAsync(file, Cancellation))[^2..]);
