@@ -60,6 +60,12 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
             LogTlsReclaimed(logger, remote);
     }
 
+    public void ConnectionOutOfMemory(IPEndPoint remote)
+    {
+        if (throttle.ShouldLog(nameof(ConnectionOutOfMemory)))
+            LogConnectionOutOfMemory(logger, remote);
+    }
+
     [LoggerMessage(940, LogLevel.Information, "Server {Sid} has the smallest memory limit of the voters, so the tree may use {Limit} bytes")]
     private static partial void LogSmallestVoter(ILogger logger, long sid, long limit);
 
@@ -97,4 +103,9 @@ internal sealed partial class MemoryLog(ILogger logger, LogThrottle throttle)
         "Disconnected {Remote} to free its TLS buffers, because the tree and the clients fill the memory. The client can resume its "
         + "session. Give the server more memory. See docs/server/memory.md")]
     private static partial void LogTlsReclaimed(ILogger logger, IPEndPoint remote);
+
+    [LoggerMessage(948, LogLevel.Warning,
+        "Disconnected {Remote}, because the server ran out of memory while it read from or wrote to that connection. Give the server more "
+        + "memory. See docs/server/memory.md")]
+    private static partial void LogConnectionOutOfMemory(ILogger logger, IPEndPoint remote);
 }

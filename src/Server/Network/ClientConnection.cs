@@ -149,6 +149,23 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     {
     }
 
+    /// <summary>Reports a failed read or write if its cause is a lack of memory. The peer causes the other failures, so they are not logged.</summary>
+    protected void ReportIfOutOfMemory(Exception failure, IConnectionEvents events)
+    {
+        // SslStream wraps the exceptions of its operations.
+        if (failure.GetBaseException() is not OutOfMemoryException)
+            return;
+
+        try
+        {
+            events.OutOfMemory(RemoteAddress);
+        }
+        catch (Exception)
+        {
+            // Logging needs memory too. On a thread pool thread, an unhandled exception would end the process.
+        }
+    }
+
     /// <summary>Returns space for a read. The buffer grows with the bytes that arrive, never with an untrusted length prefix.</summary>
     protected ArraySegment<byte> GetReceiveSpace()
     {

@@ -32,6 +32,9 @@ internal interface IConnectionEvents
     /// <summary>The process is out of file descriptors, and accepting is paused.</summary>
     void OutOfDescriptors();
 
+    /// <summary>A connection ends because a read or a write could not allocate memory.</summary>
+    void OutOfMemory(System.Net.IPEndPoint remoteAddress);
+
     /// <summary>An accept failed for a reason other than a lack of file descriptors. Accepting continues.</summary>
     void AcceptFailed(string reason);
 

@@ -420,6 +420,9 @@ internal sealed class ReplicaLoop : IConnectionEvents, IWatchedLoop, IDisposable
     public void OutOfDescriptors() => _dependencies.Log.OutOfDescriptors();
 
     /// <inheritdoc/>
+    public void OutOfMemory(IPEndPoint remoteAddress) => _dependencies.Log.Memory.ConnectionOutOfMemory(remoteAddress);
+
+    /// <inheritdoc/>
     public void AcceptFailed(string reason) => _dependencies.Log.AcceptFailed(reason);
 
     /// <inheritdoc/>

@@ -15,6 +15,11 @@ internal sealed class RecordedEvents : ILearnerEvents
 
     public ConcurrentQueue<ClientConnection> Connections { get; } = new();
 
+    public ConcurrentQueue<IPEndPoint> OutOfMemoryAt { get; } = new();
+
+    /// <summary>The exception that <see cref="OutOfMemory"/> throws, if any.</summary>
+    public Exception? ReportFailure { get; set; }
+
     public Task<string> NextAsync() => _events.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask()
         .WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
 
@@ -39,6 +44,13 @@ internal sealed class RecordedEvents : ILearnerEvents
     public void Failed(Exception reason) => Record(reason.ToString());
 
     public void OutOfDescriptors() => Record("no descriptors");
+
+    public void OutOfMemory(IPEndPoint remoteAddress)
+    {
+        OutOfMemoryAt.Enqueue(remoteAddress);
+        if (ReportFailure is not null)
+            throw ReportFailure;
+    }
 
     private void Record(string text) => _events.Writer.TryWrite(text);
 

@@ -26,6 +26,8 @@ internal class PolledConnection(
 
     protected int Descriptor => descriptor;
 
+    protected IConnectionEvents Events => events;
+
     protected bool IsClosed { get; private set; }
 
     /// <summary>Adds the input that a handshake has read ahead. Call it once, before the first read.</summary>

@@ -116,10 +116,12 @@ internal sealed class PolledTlsConnection(
                 HasEnded = count == 0;
             }
         }
-        catch (Exception)
+        catch (Exception e)
         {
             // Malformed input surfaces as many exception types, and none of them may stop the server.
-            HasEnded = _hasFailed = true;
+            _hasFailed = true;
+            HasEnded = true;
+            ReportIfOutOfMemory(e, Events);
         }
     }
 
@@ -129,8 +131,9 @@ internal sealed class PolledTlsConnection(
         {
             return TcpSocket.Send(Descriptor, tls.Encrypt(bytes));
         }
-        catch (Exception)
+        catch (Exception e)
         {
+            ReportIfOutOfMemory(e, Events);
             return Failed;
         }
     }

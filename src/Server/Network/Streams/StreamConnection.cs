@@ -23,6 +23,7 @@ internal sealed class StreamConnection : ClientConnection
 
     private readonly Socket _socket;
     private readonly Stream _stream;
+    private readonly IConnectionEvents _events;
     private readonly Action _onRead;
     private readonly Action _onWritten;
     private readonly TaskCompletionSource<bool> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -40,6 +41,7 @@ internal sealed class StreamConnection : ClientConnection
     {
         _socket = socket;
         _stream = secured.Stream;
+        _events = events;
         Certificate = secured.Certificate;
         if (_stream is NetworkStream)
             socket.Blocking = false;
@@ -222,8 +224,9 @@ internal sealed class StreamConnection : ClientConnection
         {
             _read = _stream.ReadAsync(buffer).ConfigureAwait(false).GetAwaiter();
         }
-        catch (Exception)
+        catch (Exception e)
         {
+            ReportIfOutOfMemory(e, _events);
             _readResult = Failed;
             return;
         }
@@ -241,8 +244,9 @@ internal sealed class StreamConnection : ClientConnection
         {
             _readResult = _read.GetResult();
         }
-        catch (Exception)
+        catch (Exception e)
         {
+            ReportIfOutOfMemory(e, _events);
             _readResult = Failed;
         }
     }
@@ -281,8 +285,9 @@ internal sealed class StreamConnection : ClientConnection
             ReadOnlyMemory<byte> bytes = UnsentBytes.AsMemory(0, _writeLength);
             _write = (_stream is TlsStream tls ? tls.SendAsync(bytes) : _stream.WriteAsync(bytes)).ConfigureAwait(false).GetAwaiter();
         }
-        catch (Exception)
+        catch (Exception e)
         {
+            ReportIfOutOfMemory(e, _events);
             _hasWriteFailed = true;
             return true;
         }
@@ -303,8 +308,9 @@ internal sealed class StreamConnection : ClientConnection
         {
             _write.GetResult();
         }
-        catch (Exception)
+        catch (Exception e)
         {
+            ReportIfOutOfMemory(e, _events);
             _hasWriteFailed = true;
         }
     }

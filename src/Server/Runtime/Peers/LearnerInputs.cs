@@ -37,6 +37,9 @@ internal sealed class LearnerInputs(Action<LoopInput> post, ServerLog log) : ILe
     public void OutOfDescriptors() => log.OutOfDescriptors();
 
     /// <inheritdoc/>
+    public void OutOfMemory(IPEndPoint remoteAddress) => log.Memory.ConnectionOutOfMemory(remoteAddress);
+
+    /// <inheritdoc/>
     public void AcceptFailed(string reason) => log.AcceptFailed(reason);
 
     /// <inheritdoc/>
