@@ -14,7 +14,7 @@ internal static class IsolationWarnings
         }
         else if (HasPlainPortByDefault(options))
         {
-            yield return $"a TLS port is set, but port 2181 on {options.ListenAddress} also accepts clients without TLS or a certificate, because "
+            yield return Invariant($"a TLS port is set, but port 2181 on {options.ListenAddress} also accepts clients without TLS or a certificate, because ")
                 + "code and options binding leave it open by default. To close it, set PlainPort to false. If you need it, set PlainPort to true";
         }
 
