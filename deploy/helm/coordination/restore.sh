@@ -21,7 +21,8 @@ fail() {
     exit 1
 }
 
-kubectl() { command kubectl --namespace "$namespace" "$@"; }
+# Git Bash would rewrite a path in the pod, such as /data, as a Windows path. Local files reach kubectl only through redirections.
+kubectl() { MSYS2_ARG_CONV_EXCL='*' command kubectl --namespace "$namespace" "$@"; }
 member() { kubectl get statefulset "$name" -o "jsonpath={.spec.template.spec.$1}"; }
 close_pod() { kubectl delete pod "$pod" --ignore-not-found; }
 

@@ -28,6 +28,10 @@ public sealed class ChartVolumeTests(ControlPlane plane)
         string session = await application.GetAsync("/session");
 
         await shell.RunAsync(Download(zk));
+        await shell.RunAsync($"""
+            bash deploy/helm/coordination/restore.sh {zk.Namespace} zk download zk-backups {Name}-daily.snapshot.gz "$PWD/a copy.gz"
+            cmp backup.snapshot.gz 'a copy.gz'
+            """);
         await MistakesStopNoMemberAsync(zk, shell);
         await shell.RunAsync(Restore(zk));
 

@@ -16,8 +16,14 @@ internal sealed class OperatorShell : IDisposable
 
         // The test kubelet has no streaming API, so "kubectl exec" enters the container directly. For the commands that match the
         // pattern in CUT_INPUT or CUT_OUTPUT, it drops the end of that stream without an error, as it can on a slow connection.
+        // Absolute paths among the arguments become Windows paths, as in Git Bash, unless MSYS2_ARG_CONV_EXCL prevents that.
         File.WriteAllText(Path.Combine(programs, "kubectl"), $"""
             #!/bin/sh
+            [ "$MSYS2_ARG_CONV_EXCL" = '*' ] || for word; do
+                case "$word" in /*) word="C:/Program Files/Git$word" ;; esac
+                shift
+                set -- "$@" "$word"
+            done
             [ "$1 $2 $3" = '--namespace {zk.Namespace} exec' ] || exec '{ControlPlane.Find("kubectl")}' "$@"
             shift 2
             if [ "$2" = -i ]; then shift; else exec </dev/null; fi
