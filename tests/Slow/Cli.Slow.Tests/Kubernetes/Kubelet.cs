@@ -21,7 +21,7 @@ internal sealed class Kubelet : IAsyncDisposable
         Running = RunAsync();
     }
 
-    /// <summary>The kubelet's main loop. It completes before disposal only if it fails.</summary>
+    /// <summary>The kubelet's main loop. It completes before <see cref="StopAsync"/> only if it fails.</summary>
     public Task Running { get; }
 
     public ClusterNetwork Network { get; }
@@ -43,10 +43,16 @@ internal sealed class Kubelet : IAsyncDisposable
 
     private string Api => $"/api/v1/namespaces/{_space}";
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Ends the main loop. The pods keep running, and their status in Kubernetes no longer changes.</summary>
+    public async Task StopAsync()
     {
         await _stop.CancelAsync();
         await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
         foreach (Pod pod in _pods)
             await pod.DisposeAsync();
         Network.Dispose();

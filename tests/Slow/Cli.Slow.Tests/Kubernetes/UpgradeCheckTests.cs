@@ -73,6 +73,57 @@ public sealed class UpgradeCheckTests(ControlPlane plane)
         await zk.ServesAsync(3);
     }
 
+    [Fact]
+    public async Task An_upgrade_must_keep_a_majority_of_the_running_pods_unless_the_command_in_the_message_allows_it()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        using var shell = new OperatorShell(plane, zk);
+        await zk.InstallAsync(1, null, "upgradeCheck.enabled=true,bootstrap=true");
+
+        // Pods that never started, as on a cluster with too few nodes, do not count.
+        zk.Kubelet.Down = [$"{Name}-2", $"{Name}-3"];
+        await zk.UpgradeAsync("replicas=3");
+        await zk.UntilAsync(() => zk.Kubelet.Pods.Any(static pod => pod.Spec.Name() == $"{Name}-3"), "pod 3 is scheduled");
+        await zk.UpgradeAsync("replicas=1");
+        await zk.SetNodesDownAsync();
+        await zk.ServesAsync(1);
+        await zk.UpgradeAsync("replicas=3");
+        await zk.ServesAsync(3);
+
+        // Half is not a majority. The steps that enlarge the volumes leave the pods running without a StatefulSet.
+        await zk.KubectlAsync(["delete", $"statefulset/{Name}", "--cascade=orphan"]);
+        await zk.KubectlAsync(["delete", $"pod/{Name}-3"]);
+        Assert.Contains("replicas=1 is not a majority of the 2 running pods", await RefusalAsync(zk, "replicas=1"), StringComparison.Ordinal);
+        await zk.UpgradeAsync("replicas=3");
+        await zk.ServesAsync(3);
+
+        // A pod that is not ready may still be a voter.
+        await StopAsync(zk, 3);
+        string message = await RefusalAsync(zk, "replicas=1");
+        Assert.Contains("replicas=1 is not a majority of the 3 running pods", message, StringComparison.Ordinal);
+        Assert.Contains("safe after 'coordination members remove'", message, StringComparison.Ordinal);
+        await shell.RunAsync(message.Split('\n').Single(static line => line.Contains("kubectl", StringComparison.Ordinal)));
+        await zk.UpgradeAsync("replicas=1");
+        await zk.SetNodesDownAsync();
+        await zk.ServesAsync(1);
+    }
+
+    [Fact]
+    public async Task Seven_running_pods_can_become_five_and_five_can_become_three_but_seven_cannot_become_three()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        await zk.InstallAsync(7, null, "upgradeCheck.enabled=true");
+
+        Assert.Contains("replicas=3 is not a majority of the 7 running pods", await RefusalAsync(zk, "replicas=3"), StringComparison.Ordinal);
+        await zk.HelmAsync("upgrade", "zk", Installation.Chart, "--reuse-values", "--set=replicas=5", "--dry-run=server");
+        await zk.HelmAsync("upgrade", "zk", Installation.Chart, "--reuse-values", "--set=replicas=3,upgradeCheck.enabled=false", "--dry-run=server");
+
+        // Terminating pods do not count. Without the kubelet, their phase stays Running.
+        await zk.Kubelet.StopAsync();
+        await zk.KubectlAsync(["delete", "--wait=false", $"pod/{Name}-6", $"pod/{Name}-7"]);
+        await zk.UpgradeAsync("replicas=3");
+    }
+
     private static async Task StopAsync(Installation zk, int id)
     {
         await zk.SetNodesDownAsync(id);
