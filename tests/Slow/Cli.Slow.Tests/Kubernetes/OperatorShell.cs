@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
@@ -6,10 +8,12 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 internal sealed class OperatorShell : IDisposable
 {
     private readonly TempDirectory _directory = new("coordination-operator-");
+    private readonly Installation _zk;
     private readonly string[] _variables;
 
     public OperatorShell(ControlPlane plane, Installation zk)
     {
+        _zk = zk;
         string programs = Directory.CreateDirectory(_directory.Combine("bin")).FullName;
         Directory.CreateSymbolicLink(_directory.Combine("deploy"), Path.Combine(ControlPlane.Repository, "deploy"));
         File.CreateSymbolicLink(Path.Combine(programs, "helm"), ControlPlane.Find("helm"));
@@ -76,6 +80,36 @@ internal sealed class OperatorShell : IDisposable
         TestContext.Current.TestOutputHelper?.WriteLine(result.Everything);
         Assert.True(result.ExitCode == 0, result.Everything);
         return result.Output;
+    }
+
+    /// <summary>Runs the page's commands for a secured installation, with its namespace and its forwarded ports.</summary>
+    public async Task FollowAsync(string commands)
+    {
+        commands = commands.Replace("\\\n", "", StringComparison.Ordinal)
+            .Replace(".coordination.svc.", $".{_zk.Namespace}.svc.", StringComparison.Ordinal)
+            .Replace(":2888:3888", $":{_zk.Ports["quorum"]}:{_zk.Ports["election"]}", StringComparison.Ordinal);
+        commands = Regex.Replace(commands, @"127\.0\.0\.1:(?<port>228|844)(?<id>\d)", Forwarded, RegexOptions.None, Hang.Limit);
+
+        // Consecutive shell commands run in one shell, because they share variables.
+        string script = "";
+        foreach (string line in commands.Split('\n').Where(static line => !line.Contains("port-forward", StringComparison.Ordinal)))
+        {
+            if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["coordination", .. var arguments])
+            {
+                await RunAsync(script);
+                script = "";
+                await _zk.Administrator.Tool.SucceedAsync(arguments);
+            }
+            else
+            {
+                script += $"{line}\n";
+            }
+        }
+
+        await RunAsync(script);
+
+        string Forwarded(Match address) => _zk.Administrator.Forwards[
+            (int.Parse(address.Groups["id"].Value, CultureInfo.InvariantCulture), address.Groups["port"].Value == "228" ? "client" : "admin")].ConnectionString;
     }
 
     public void Dispose() => _directory.Dispose();
