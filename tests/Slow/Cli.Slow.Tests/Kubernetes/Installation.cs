@@ -62,11 +62,14 @@ internal sealed class Installation : IAsyncDisposable
     public string HostOf(string pod) => $"{pod}.{Name}-headless.{Namespace}.svc.cluster.local";
 
     /// <summary>The Helm arguments that select free ports, a short tick time and no pause in a rollout.</summary>
-    public string[] Values(int replicas, string prefix = "")
+    /// <param name="replicas">The number of pods, or null to leave it to a values file.</param>
+    /// <param name="prefix">The path of the chart's values in a parent chart.</param>
+    public string[] Values(int? replicas, string prefix = "")
     {
         string[] values =
         [
-            $"replicas={replicas}", "config.tickTime=500", "config.initLimit=40", "config.syncLimit=20", "config.preAllocSize=64",
+            .. replicas is null ? [] : (string[])[$"replicas={replicas}"],
+            "config.tickTime=500", "config.initLimit=40", "config.syncLimit=20", "config.preAllocSize=64",
             "minReadySeconds=0",
             .. Ports.Select(static port => $"ports.{port.Key}={port.Value}"),
         ];
