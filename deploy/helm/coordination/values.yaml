@@ -130,8 +130,7 @@ startupTimeoutSeconds: 600
 # answers that are cached for 30 s: 35 for 3 replicas, 18 for 5 and 12 for 7.
 minReadySeconds: null
 
-# Whether `helm upgrade` is refused if it could end the quorum: while a pod is not ready, or if it keeps no majority of the running pods.
-# `helm install` is then also refused if it would start an empty ensemble beside the claims of other pods.
+# Whether `helm upgrade` is refused while a pod is not ready, because the rollout could then stop the quorum.
 upgradeCheck:
   enabled: false
 

@@ -69,28 +69,6 @@ public sealed class OldValuesTests(ControlPlane plane)
         await ThreePodsHaveTheDataAsync(zk);
     }
 
-    [Fact]
-    public async Task An_installation_is_refused_if_only_pods_that_it_omits_have_a_claim()
-    {
-        await using Installation zk = await Installation.CreateAsync(plane);
-        using var shell = new OperatorShell(plane, zk);
-        await ChangeAsync(zk, shell, Change.GrowthToThree);
-        await zk.Administrator.SucceedAsync("create", Written, "value");
-        await UninstallAsync(zk);
-        Task AllowsAsync(string value) => zk.HelmAsync(["install", .. FirstValues(zk), "--dry-run=server", $"--set={value}"]);
-        await AllowsAsync("replicas=1");
-        await zk.KubectlAsync(["delete", $"pvc/data-{Name}-1"]);
-
-        ProcessResult install = await zk.TryHelmAsync(["upgrade", "--install", .. FirstValues(zk)]);
-
-        Assert.Contains($"data-{Name}-2, data-{Name}-3", install.Error, StringComparison.Ordinal);
-        Assert.NotEqual(0, install.ExitCode);
-        await AllowsAsync("bootstrap=true");
-        await AllowsAsync("bootstrap=false");
-        await zk.HelmAsync(["install", .. FirstValues(zk), "--set=replicas=3"]);
-        await ThreePodsHaveTheDataAsync(zk);
-    }
-
     private static string[] FirstValues(Installation zk) =>
         ["zk", Installation.Chart, "--values", zk.Administrator.PathOf("ensemble/values.yaml"), .. zk.Values(replicas: null)];
 
