@@ -1,5 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Operations;
+using Coordination.Server.Replication;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Configuration;
@@ -20,9 +22,7 @@ internal sealed class OnlyVoterGuard
     private readonly string _permission;
     private readonly QuorumConfiguration _listed;
     private readonly QuorumMember _own;
-
-    // The last list that this server saved. It is read only if the file makes this server the only voter, and kept only if it is newer.
-    private readonly QuorumConfiguration? _saved;
+    private readonly SavedMembers _saved;
     private readonly bool _isPermitted;
     private bool _isRewriteDue;
 
@@ -40,12 +40,12 @@ internal sealed class OnlyVoterGuard
         _listed = options.Ensemble.Members!;
         _own = options.Ensemble.Own!;
         _isPermitted = disk.Exists(_permission);
-        if (!HasOtherVoters(_listed) && !_isPermitted)
-            _saved = IfNewer(ReadSaved(), _listed);
+        _saved = new(_last, options.ReconfigEnabled ? _files : null);
+        IsOutdatedIfEmpty = !HasOtherVoters(_listed) && !_isPermitted && IfNewer(_saved.ReadWithoutData(), _listed) is { } saved && HasOtherVoters(saved);
     }
 
-    /// <summary>Whether a saved list shows that the <c>zoo.cfg</c> is outdated. An <c>initialize</c> file then comes from the same old copy.</summary>
-    public bool IsFileOutdated => _saved is not null && HasOtherVoters(_saved);
+    /// <summary>Whether the <c>zoo.cfg</c> is outdated if this server has no data. An <c>initialize</c> file then comes from the same old copy.</summary>
+    public bool IsOutdatedIfEmpty { get; }
 
     private EnsembleOptions Ensemble => _options.Ensemble;
 
@@ -54,16 +54,15 @@ internal sealed class OnlyVoterGuard
         + "are then lost";
 
     /// <summary>Changes the ensemble options so that a quorum needs the other voters, if there are any. The data directory must be locked.</summary>
-    /// <param name="stored">The member list in the recovered tree, or null. It may be uncommitted.</param>
     /// <exception cref="ServerConfigurationException">There are other voters, and this server cannot join them with its settings.</exception>
-    public void Apply(QuorumConfiguration? stored, Action<string> warn)
+    public void Apply(RecoveredState state, Action<string> warn)
     {
         if (HasOtherVoters(_listed))
             KeepListed(warn);
         else if (_isPermitted)
-            LeadAlone(stored, warn);
+            LeadAlone(ReconfigOperation.ReadFromTree(state.Tree), warn);
         else
-            RequireOtherVoters(stored, warn);
+            RequireOtherVoters(state, warn);
         SmallFile.Remove(_disk, _permission);
     }
 
@@ -76,14 +75,6 @@ internal sealed class OnlyVoterGuard
     private static QuorumConfiguration? IfNewer(QuorumConfiguration? list, QuorumConfiguration known) => list?.Version > known.Version ? list : null;
 
     private bool HasOtherVoters(QuorumConfiguration list) => list.Members.Any(member => member.IsParticipant && member.Id != _own.Id);
-
-    /// <summary>The dynamic files cover lost data, and changes that an earlier release made. Only reconfiguration keeps them current.</summary>
-    private QuorumConfiguration? ReadSaved()
-    {
-        QuorumConfiguration? last = _last.Read();
-        QuorumConfiguration? dynamic = _options.ReconfigEnabled ? _files.ReadNewest() : null;
-        return last is null || dynamic?.Version >= last.Version ? dynamic : last;
-    }
 
     private void KeepListed(Action<string> warn)
     {
@@ -103,13 +94,15 @@ internal sealed class OnlyVoterGuard
         warn($"This server is now the only voter, as the file '{_permission}' allowed. Do not start former voters with their data");
     }
 
-    private void RequireOtherVoters(QuorumConfiguration? stored, Action<string> warn)
+    private void RequireOtherVoters(RecoveredState state, Action<string> warn)
     {
-        QuorumConfiguration known = _saved ?? _listed;
-        QuorumConfiguration? newer = IfNewer(stored, known);
+        QuorumConfiguration known = IfNewer(_saved.Read(state, _listed), _listed) ?? _listed;
+
+        // The list in the tree may be uncommitted, so it cannot replace the known one.
+        QuorumConfiguration? newer = IfNewer(ReconfigOperation.ReadFromTree(state.Tree), known);
         if (known.Version > 0)
             _last.Keep(known);
-        if (IsFileOutdated)
+        if (HasOtherVoters(known))
         {
             Rejoin(known, warn);
             Ensemble.Members = known;

@@ -109,7 +109,7 @@ internal sealed class Member : IAsyncDisposable
         PeerSecurity security = PeerSecurity.Create(options, log, environment.Time);
         IConfigurationStore? configurations = ConfigurationFiles.Open(options, disk);
         OnlyVoterGuard? onlyVoter = options.Ensemble.ListFile is { } file ? new(options, disk, file) : null;
-        bool isOutdated = onlyVoter is { IsFileOutdated: true };
+        bool isOutdated = onlyVoter is { IsOutdatedIfEmpty: true };
         MemberStore store = MemberStore.Open(disk, storage with
         {
             MaxLaggingLogBytes = options.Ensemble.MaxLogForLagging,
@@ -122,9 +122,9 @@ internal sealed class Member : IAsyncDisposable
         });
         try
         {
-            bool isAlone = !isOutdated && members.Members.All(member => member.Id == own.Id || !member.IsParticipant);
+            bool isAlone = members.Members.All(member => member.Id == own.Id || !member.IsParticipant);
             if (!store.IsTrusted && store.Engine.Unusable is null)
-                log.Configuration(ExpectedData.ExplainMissing(storage, options.Ensemble.BootstrapsWhenAllEmpty, isAlone));
+                log.Configuration(ExpectedData.ExplainMissing(storage, options.Ensemble.BootstrapsWhenAllEmpty, isAlone, isOutdated));
 
             // Writing is safe now, because the store has locked the directory.
             MyIdFile.WriteIfMissing(disk, options.DataDirectory, own.Id);
@@ -146,7 +146,7 @@ internal sealed class Member : IAsyncDisposable
     /// <exception cref="ServerConfigurationException">The <c>zoo.cfg</c> is outdated, and this server cannot join the ensemble with it.</exception>
     public EnsembleMembership MembershipFor(RecoveredMember found)
     {
-        OnlyVoter?.Apply(ReconfigOperation.ReadFromTree(found.State.Tree), _log.Configuration);
+        OnlyVoter?.Apply(found.State, _log.Configuration);
         _proposed = ConfigurationFiles.ProposedOf(_options, found.State);
         if (ConfigurationFiles.NewerOf(_options, found.State) is { } newer && !newer.HasSameMembers(_options.Members!))
             _log.Configuration(Explain(newer));

@@ -61,13 +61,13 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// </summary>
     /// <returns>Null if this member has no earlier committed configuration.</returns>
     /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
-    public QuorumConfiguration? ReadReplacedBy(QuorumConfiguration proposed) => ReadNewest(before: proposed.Version);
+    public QuorumConfiguration? ReadReplacedBy(QuorumConfiguration proposed) => ReadNewest(version => version < proposed.Version);
 
-    /// <summary>Reads the committed configuration with the highest version, or returns null if there is none.</summary>
+    /// <summary>Reads the committed configuration with the highest version that meets a condition, or returns null if there is none.</summary>
     /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
-    public QuorumConfiguration? ReadNewest(long before = long.MaxValue)
+    public QuorumConfiguration? ReadNewest(Func<long, bool> isWanted)
     {
-        long newest = ListVersions().Where(version => version < before).DefaultIfEmpty().Max();
+        long newest = ListVersions().Where(isWanted).DefaultIfEmpty().Max();
         return newest > 0 ? ReadCommitted(PathOf(newest)) : null;
     }
 

@@ -84,7 +84,7 @@ internal static class ExpectedData
     /// Returns advice for a member with no data and no <c>initialize</c> file. Such a member does not vote, so an ensemble of them can wait
     /// for a leader forever.
     /// </summary>
-    public static string ExplainMissing(StorageOptions storage, bool bootstraps, bool isOnlyVoter)
+    public static string ExplainMissing(StorageOptions storage, bool bootstraps, bool isOnlyVoter, bool isOutdated)
     {
         string missing = $"There is no data in '{storage.SnapshotFiles}'";
         string permission = PermissionIn(storage.DataDirectory);
@@ -93,6 +93,13 @@ internal static class ExpectedData
             return $"{missing}. This member does not vote until it has synchronized with a leader, or until every listed voter runs and has no "
                 + "data either. If the members with data are too few for a quorum, see 'Replace a member that lost its data' in "
                 + "docs/server/ensembles.md";
+        }
+
+        if (isOutdated)
+        {
+            return $"{missing}. This member does not vote until it has synchronized with a leader. Its zoo.cfg is outdated, so the file "
+                + $"'{permission}' has no effect. If the quorum needs its vote, first give it a zoo.cfg with the current members, and then see "
+                + "'Replace a member that lost its data' in docs/server/ensembles.md";
         }
 
         if (isOnlyVoter)

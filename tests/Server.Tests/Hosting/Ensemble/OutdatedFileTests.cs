@@ -86,7 +86,7 @@ public sealed class OutdatedFileTests : IAsyncDisposable
         Apply(Slip.ZooCfg | Slip.Initialize | Slip.LostData);
         await _hosts.StartAsync(1);
 
-        Assert.Contains("does not vote until it has synchronized", _hosts.LogOf(1), StringComparison.Ordinal);
+        Assert.Contains("first give it a zoo.cfg with the current members", _hosts.LogOf(1), StringComparison.Ordinal);
         Assert.False(File.Exists(_hosts.PathOf(1, "data/initialize")));
     }
 
@@ -181,6 +181,39 @@ public sealed class OutdatedFileTests : IAsyncDisposable
 
         await _hosts.CreateAsync("/new");
         Assert.True(await RedeployAsync(Slip.ZooCfg));
+    }
+
+    [Theory]
+    [InlineData(Slip.NoRecord, "200000000")]
+    [InlineData(Slip.NoRecord | Slip.ZooCfg, "900000000")]
+    [InlineData(Slip.ZooCfg, "200000000")]
+    public async Task A_server_that_never_grew_ignores_the_dynamic_files_of_an_earlier_trial(Slip slip, string version)
+    {
+        _hosts.Deploy(1, 1);
+        _hosts.Touch(1, "data/initialize");
+        await _hosts.StartAsync(1);
+        await _hosts.CreateAsync("/first-epoch");
+        await RedeployAsync(Slip.None);
+        await _hosts.CreateAsync("/second-epoch");
+
+        await File.WriteAllTextAsync(_hosts.PathOf(1, "zoo.cfg.dynamic.100000002"), $"server.1={_hosts.LineOf(1)}\nserver.2={_hosts.LineOf(2)}\n");
+        await File.WriteAllTextAsync(_hosts.PathOf(1, $"zoo.cfg.dynamic.{version}"), $"server.1={_hosts.LineOf(1)}\nserver.3={_hosts.LineOf(3)}\n");
+        await File.WriteAllTextAsync(_hosts.PathOf(1, "zoo.cfg.dynamic.a00000007"), "server.1=damaged");
+
+        Assert.True(await RedeployAsync(slip));
+    }
+
+    [Theory]
+    [InlineData(Slip.ZooCfg, "200000019")]
+    [InlineData(Slip.ZooCfg | Slip.NoRecord, "200000019")]
+    [InlineData(Slip.ZooCfg | Slip.NoRecord, "200000000")]
+    public async Task The_dynamic_file_of_an_earlier_trial_does_not_let_a_grown_server_lead_alone(Slip slip, string version)
+    {
+        await ApplyAsync(Change.Grown);
+
+        await File.WriteAllTextAsync(_hosts.PathOf(1, $"zoo.cfg.dynamic.{version}"), $"server.1={_hosts.LineOf(1)}\n");
+
+        Assert.False(await RedeployAsync(slip));
     }
 
     [Fact]
