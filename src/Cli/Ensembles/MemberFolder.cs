@@ -12,6 +12,7 @@ internal sealed class MemberFolder
     public const string TlsPortKey = "secureClientPort";
     public const string AdminPortKey = "admin.serverPort";
 
+    private const string HeadingEnd = ". The server rewrites this file when the members change.";
     private const string CertificateSuffix = "/member.pem";
 
     private readonly string _directory;
@@ -42,19 +43,21 @@ internal sealed class MemberFolder
     /// <summary>Whether the member runs on this machine, from this folder.</summary>
     public bool RunsInPlace => Path.GetFileName(ConfigDirectory) == Path.GetFileName(_directory);
 
-    /// <summary>Whether a server runs from this folder. If it does so through a link or a mount, its copy of <c>zoo.cfg</c> shows that.</summary>
-    public bool IsInUse =>
-        File.Exists(new DynamicConfigurationFiles(PhysicalDisk.Instance, PathOf("zoo.cfg")).BackupPath)
-        || ConfigDirectory == Path.GetFullPath(_directory).Replace('\\', '/');
+    /// <summary>Whether the settings name this folder as the one from which the server runs.</summary>
+    public bool IsInUse => ConfigDirectory == Path.GetFullPath(_directory).Replace('\\', '/');
 
-    /// <summary>The member list in <c>zoo.cfg</c>, or null if it is invalid. It is empty if the settings name a dynamic file instead.</summary>
+    /// <summary>The member list in <c>zoo.cfg</c>, or in this folder's dynamic file that it names. Null if the list is missing or invalid.</summary>
     public QuorumConfiguration? Members
     {
         get
         {
             try
             {
-                return QuorumConfiguration.Parse(_entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
+                if (Setting(DynamicConfigurationFiles.Key) is not { } dynamic)
+                    return QuorumConfiguration.Parse(_entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
+
+                string file = PathOf(Path.GetFileName(dynamic));
+                return File.Exists(file) ? QuorumConfiguration.Parse(CertificateFile.ReadText(file)) : null;
             }
             catch (QuorumConfigurationException)
             {
@@ -91,9 +94,9 @@ internal sealed class MemberFolder
     {
         Dictionary<int, PropertyEntry> starts = _entries.ToDictionary(static entry => entry.Line - 1);
         string[] lines = _text.TrimEnd('\n').Split('\n');
-        var text = new StringBuilder(Invariant($"# Member {id}. The server rewrites this file when the members change.\n"));
+        var text = new StringBuilder(Invariant($"# Member {id}{HeadingEnd}\n"));
         bool isKept = true;
-        for (int i = lines[0].StartsWith("# Member ", StringComparison.Ordinal) ? 1 : 0; i < lines.Length; i++)
+        for (int i = lines[0].EndsWith(HeadingEnd, StringComparison.Ordinal) ? 1 : 0; i < lines.Length; i++)
         {
             if (starts.TryGetValue(i, out PropertyEntry entry))
             {
@@ -111,6 +114,9 @@ internal sealed class MemberFolder
                 text.Append(lines[i]).Append('\n');
         }
 
+        // A final backslash would continue that line with the first member.
+        if (isKept && lines[^1].EndsWith('\\'))
+            text.Append('\n');
         return text.Append(members.ToFileText(withVersion: false)).Append('\n').ToString();
     }
 

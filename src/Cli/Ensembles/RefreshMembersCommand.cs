@@ -30,7 +30,7 @@ internal sealed class RefreshMembersCommand : CliCommand
         List<MemberFolder> updated = Refresh(lists);
         MemberFolder[] inUse = [.. lists.InUse];
         if (inUse.Length > 0)
-            call.Output.Note($"Skipped {FolderLists.NamesOf(inUse)}, because a server runs from there and writes the members itself.");
+            call.Output.Note($"Skipped {FolderLists.NamesOf(inUse)}, because the settings there are for a server that runs from that folder and writes the members itself.");
         call.Output.Result(
             new { Updated = updated.Select(static folder => folder.Name), Skipped = inUse.Select(static folder => folder.Name) },
             updated.Count > 0 ? [$"Updated {FolderLists.NamesOf(updated)} in {ensemble.Location}.", FolderLists.CopiesAdvice] : ["No folder was changed."]);

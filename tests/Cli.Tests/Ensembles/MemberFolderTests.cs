@@ -68,15 +68,11 @@ public sealed class MemberFolderTests
         Assert.DoesNotContain(Finding, await DoctorAsync(ensemble.Tool), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_folder_from_which_a_server_runs_is_left_alone(bool isMounted)
+    [Fact]
+    public async Task A_folder_from_which_a_server_runs_is_left_alone()
     {
-        await using InitializedEnsemble ensemble = await InitializedEnsemble.StartAsync(isMounted ? ForAnotherHost : []);
+        await using InitializedEnsemble ensemble = await InitializedEnsemble.StartAsync();
         TestTool tool = ensemble.Tool;
-        if (isMounted)
-            File.Copy(PathOf(tool, "member-1/zoo.cfg"), PathOf(tool, "member-1/zoo.cfg.bak"));
         string before = await File.ReadAllTextAsync(PathOf(tool, "member-1/zoo.cfg"));
 
         await AddAsync(tool, 4);
@@ -85,6 +81,38 @@ public sealed class MemberFolderTests
         Assert.Equal(before, await File.ReadAllTextAsync(PathOf(tool, "member-1/zoo.cfg")));
         Assert.True(File.Exists(PathOf(tool, "member-1/data/initialize")));
         Assert.DoesNotContain(Finding, await DoctorAsync(tool), StringComparison.Ordinal);
+    }
+
+    /// <summary>A server may run from the folder through a mount, or the administrator may have copied its files back.</summary>
+    [Fact]
+    public async Task A_folder_with_the_servers_own_files_is_left_alone_only_while_they_are_current()
+    {
+        await using InitializedEnsemble ensemble = await InitializedEnsemble.StartAsync(ForAnotherHost);
+        TestTool tool = ensemble.Tool;
+        string file = PathOf(tool, "member-1/zoo.cfg");
+        await tool.SucceedAsync("members", "refresh");
+        string[] lines = await File.ReadAllLinesAsync(file);
+        File.Copy(file, $"{file}.bak");
+        await File.WriteAllTextAsync($"{file}.dynamic.100000000", lines[^1]);
+        await File.WriteAllLinesAsync(file, [.. lines[..^1], "dynamicConfigFile=/etc/coordination/zoo.cfg.dynamic.100000000"]);
+
+        Assert.Contains("No folder was changed", (await tool.SucceedAsync("members", "refresh")).Output, StringComparison.Ordinal);
+        await AddAsync(tool, 2);
+
+        Assert.Equal("1 2", Listed(tool, 1));
+    }
+
+    [Fact]
+    public async Task The_administrators_heading_stays_and_a_last_line_with_a_backslash_does_not_swallow_a_member()
+    {
+        await using InitializedEnsemble ensemble = await InitializedEnsemble.StartAsync(ForAnotherHost);
+        string file = PathOf(ensemble.Tool, "member-1/zoo.cfg");
+        await File.WriteAllLinesAsync(file, ["# Member of the payments cluster", .. await File.ReadAllLinesAsync(file), @"dataLogDir=D:\logs\"]);
+
+        await AddAsync(ensemble.Tool, 2);
+
+        Assert.Contains("# Member of the payments cluster", await File.ReadAllLinesAsync(file));
+        Assert.DoesNotContain(Finding, await DoctorAsync(ensemble.Tool), StringComparison.Ordinal);
     }
 
     [Fact]
