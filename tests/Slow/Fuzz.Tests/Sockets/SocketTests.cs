@@ -83,6 +83,11 @@ public sealed class SocketTests
         },
         server.Describe);
 
-    private static long MetricOf(string statistics, string name) =>
-        statistics.Split('\n').Where(line => line.StartsWith(name + "\t", StringComparison.Ordinal)).Select(line => long.Parse(line.Split('\t')[1])).FirstOrDefault();
+    /// <summary>Throws for a missing metric, because a value of 0 would satisfy the check for leaks.</summary>
+    private static long MetricOf(string statistics, string name)
+    {
+        string line = statistics.Split('\n').FirstOrDefault(line => line.StartsWith(name + "\t", StringComparison.Ordinal))
+            ?? throw new InvalidOperationException($"The answer to mntr has no {name}:\n{statistics}");
+        return long.Parse(line.Split('\t')[1]);
+    }
 }
