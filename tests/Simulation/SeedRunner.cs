@@ -13,6 +13,7 @@ internal static class SeedRunner
                --seeds A..B            all runs from A to B
                --minutes M [--from A]  as many runs as fit, on all cores
                  --demand DEMAND       fails if coverage is below any of: hours=H,commits=C,leaders=L,marks=M
+                 --until-covered       ends as soon as that coverage is reached
                --scenarios [WORDS]     all scenarios, or those with these words in their names, with ten seeds starting at --seed N
                --link-states           all states of the links between three servers
                --changes [WORDS]       kills the leader at each step of the membership changes, with --seed N, or traces --step N
@@ -40,7 +41,7 @@ internal static class SeedRunner
         {
             ulong from = Option("--from") is { } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : (ulong)Stopwatch.GetTimestamp();
             var limit = TimeSpan.FromMinutes(double.Parse(minutes, CultureInfo.InvariantCulture));
-            return Many(Tally.Run(from, ulong.MaxValue, limit), threshold);
+            return Many(Tally.Run(from, ulong.MaxValue, limit, until: args.Contains("--until-covered") ? threshold : null), threshold);
         }
 
         Console.Error.WriteLine(Usage);

@@ -58,7 +58,8 @@ internal sealed class Tally
     public SortedDictionary<ulong, string> Kept { get; } = [];
 
     /// <summary>Runs an inclusive range of seeds on all cores. No run starts after the optional time limit.</summary>
-    public static Tally Run(ulong first, ulong last, TimeSpan? limit)
+    /// <param name="until">Ends the batch as soon as it has this coverage.</param>
+    public static Tally Run(ulong first, ulong last, TimeSpan? limit, CoverageThreshold? until = null)
     {
         Tally tally = new();
         long start = Stopwatch.GetTimestamp();
@@ -78,6 +79,8 @@ internal sealed class Tally
                 if (limit is { } max && Stopwatch.GetElapsedTime(start) > max)
                     return;
                 tally.Add(new SimulationRun(seed).Run(), isSample: (seed - first) % Sampled == 0);
+                if (until is not null && tally.Meets(until))
+                    return;
             }
         }
     }
@@ -105,6 +108,12 @@ internal sealed class Tally
         CultureInfo.InvariantCulture,
         $"{Runs} runs, {Failures.Count} failed, {Steps} steps, {Hours:F2} cluster-hours, {Commits} commits, {Leaders} leaders, "
         + $"{Probes.Hits.Count} probes, in {Elapsed.TotalSeconds:F1} s");
+
+    private bool Meets(CoverageThreshold threshold)
+    {
+        lock (_gate)
+            return threshold.IsMetBy(this);
+    }
 
     private void Add(RunResult result, bool isSample)
     {

@@ -26,6 +26,18 @@ public sealed class SampleTests
     public void Simulator_seeds_that_once_failed_now_pass(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
 
     [Fact]
+    public void Search_ends_when_it_has_reached_its_coverage()
+    {
+        CoverageThreshold threshold = CoverageThreshold.Parse("commits=1");
+        int seeds = Environment.ProcessorCount + 4;
+
+        Tally tally = Tally.Run(1, (ulong)seeds, limit: null, until: threshold);
+
+        Assert.True(threshold.IsMetBy(tally));
+        Assert.InRange(tally.Runs, 1, seeds - 1);
+    }
+
+    [Fact]
     public void Coverage_thresholds_are_parsed_and_enforced()
     {
         Tally tally = Tally.Run(1, 1, limit: null);
