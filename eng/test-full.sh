@@ -2,23 +2,78 @@
 # Runs every test, with higher counts than the gate and against the Native AOT server and tool. It needs Debian 12 and root.
 #
 #   eng/test-full.sh                              all parts
-#   eng/test-full.sh Browser Platform.Tests       some parts: "fast", "swedish", "dotnet10", "dotnet11", "site", or a folder in tests/Slow
+#   eng/test-full.sh Browser Kubernetes           some parts: a folder in tests/Slow, or one of the names in "parts" below
+#   eng/test-full.sh --since COMMIT [PART...]     skips the parts that have passed on that commit or a later one
+#   COORDINATION_PROOF=full eng/test-full.sh      the full counts with new seeds, which takes hours on an idle machine
 #
 # If tests ran, the last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-mapfile -t parts < <(printf '%s\n' fast swedish dotnet10 dotnet11 site; printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
-[ $# -gt 0 ] || set -- "${parts[@]}"
-for part in "$@"; do
-    if ! printf '%s\n' "${parts[@]}" | grep --quiet --fixed-strings --line-regexp -- "$part"; then
-        echo "There is no part named '$part'. The parts are: ${parts[*]}" >&2
+parts=(fast swedish dotnet10 dotnet11 site simulator kazoo kazoo-ensemble)
+mapfile -t -O ${#parts[@]} parts < <(printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
+parts+=(Kubernetes)
+
+since=
+chosen=()
+while [ $# -gt 0 ]; do
+    if [ "$1" = --since ]; then
+        since=$(git rev-parse --quiet --verify --end-of-options "${2:-}^{commit}") ||
+            { echo "--since needs a commit, but '${2:-}' is not one." >&2; exit 2; }
+        shift
+    elif printf '%s\n' "${parts[@]}" | grep --fixed-strings --line-regexp -- "$1" >/dev/null; then
+        chosen+=("$1")
+    else
+        echo "There is no part named '$1'. The parts are: ${parts[*]}" >&2
         exit 2
     fi
+    shift
 done
+[ ${#chosen[@]} -gt 0 ] || chosen=("${parts[@]}")
 
-source eng/test-steps.sh
 export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
+[[ $COORDINATION_PROOF =~ ^(quick|middle|full)$ ]] || { echo "COORDINATION_PROOF must be quick, middle or full." >&2; exit 2; }
+source eng/test-steps.sh
+[ "$COORDINATION_PROOF" != full ] || time_limit=0
+
+# Every run deletes the results, so the record of passed parts has its own folder. A pass counts only for the same COORDINATION_PROOF.
+passed=$PWD/artifacts/passed-parts
+declare -A prepared=()
+
+# needs_of PART: prints what the part needs, as the names of prepare_ functions. Each part builds its own test project.
+needs_of() {
+    case $1 in
+        fast | swedish | site | simulator | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
+        dotnet10 | dotnet11 | kazoo | kazoo-ensemble) echo peers ;;
+        Architecture.Slow.Tests) echo solution ;;
+        Browser | Compatibility.Tests | Frameworks.Tests | Fuzz.Tests | Proof.Tests) echo peers server ;;
+        Integrations.Slow.Tests) echo peers releases ;;
+        Platform.Tests) echo peers server platforms ;;
+        Cli.Slow.Tests) echo peers server releases helm tool ready_to_run_tool ;;
+        Kubernetes) echo peers server releases helm kubernetes tool ;;
+        *) echo peers server releases ;;
+    esac
+}
+
+prepare_peers() { eng/install-peers.sh; }
+prepare_helm() { eng/install-helm.sh; }
+prepare_kubernetes() { eng/install-kubernetes.sh; }
+prepare_platforms() { eng/build-platforms.sh; }
+prepare_solution() { dotnet build tests/Slow/Slow.sln; }
+prepare_tool() { install_tool Native; }
+prepare_ready_to_run_tool() { install_tool ReadyToRun; }
+
+prepare_server() {
+    local runtime
+    runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
+    Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
+}
+
+prepare_releases() {
+    eng/build-release.sh 0.1.0 && eng/build-release.sh 0.1.1 && eng/build-release.sh 0.2.0 Cli Caching ProductionApp &&
+        eng/build-release.sh 0.3.0 Cli Caching ProductionApp && eng/build-release.sh 0.4.0 Caching ProductionApp &&
+        eng/build-release.sh 0.5.0 Caching ProductionApp && eng/build-release.sh 0.6.0 Cli Caching ProductionApp
+}
 
 # install_tool CODE: packs and installs one build of the tool. A separate NuGet cache avoids a stale package of the same version.
 install_tool() {
@@ -29,17 +84,6 @@ install_tool() {
         "$folder/coordination" --version
 }
 
-prepare_slow_suite() {
-    local runtime
-    runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
-    eng/install-peers.sh && eng/install-helm.sh && eng/install-kubernetes.sh &&
-        eng/build-release.sh 0.1.0 && eng/build-release.sh 0.1.1 && eng/build-release.sh 0.2.0 Cli Caching ProductionApp &&
-        eng/build-release.sh 0.3.0 Cli Caching ProductionApp && eng/build-release.sh 0.4.0 Caching ProductionApp &&
-        eng/build-release.sh 0.5.0 Caching ProductionApp &&
-        dotnet build tests/Slow/Slow.sln &&
-        Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
-}
-
 # Runs the fast suite as the user nobody, who must be able to read the checkout. Swedish has its own minus sign, decimal comma and sort order.
 run_in_swedish() {
     local home project status=0
@@ -48,9 +92,10 @@ run_in_swedish() {
     chown nobody "$home"
     for project in tests/*.Tests; do
         setpriv --reuid=nobody --regid=nogroup --clear-groups \
-            env -u LC_ALL -u LC_MESSAGES HOME="$home" TMPDIR="$home" LANG=sv_SE.UTF-8 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=false \
-            timeout --kill-after=30 40m dotnet "$project/bin/Debug/net10.0/Coordination.${project#tests/}.dll" --culture sv-SE --no-progress \
-            --report-xunit-trx --report-xunit-trx-filename "swedish-${project#tests/}.trx" --results-directory "$home" || status=1
+            env -u LC_ALL -u LC_MESSAGES -u COORDINATION_PROOF_REPORT HOME="$home" TMPDIR="$home" LANG=sv_SE.UTF-8 \
+            DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=false \
+            timeout --kill-after=30 "$time_limit" dotnet "$project/bin/Debug/net10.0/Coordination.${project#tests/}.dll" --culture sv-SE \
+            --no-progress --report-xunit-trx --report-xunit-trx-filename "swedish-${project#tests/}.trx" --results-directory "$home" || status=1
     done
     cp "$home"/*.trx "$results" || status=1
     rm -rf "$home"
@@ -62,44 +107,101 @@ run_on_runtime() {
     local project status=0
     for project in tests/{Client,Recipes,Integrations,Slow/Frameworks}.Tests; do
         dotnet build "$project" &&
-            timeout --kill-after=30 40m eng/run-on-runtime.sh "$1" "$project/bin/Debug/net10.0/Coordination.${project##*/}.dll" --no-progress \
-                --report-xunit-trx --report-xunit-trx-filename "$1-${project##*/}.trx" --results-directory "$results" || status=1
+            timeout --kill-after=30 "$time_limit" eng/run-on-runtime.sh "$1" "$project/bin/Debug/net10.0/Coordination.${project##*/}.dll" \
+                --no-progress --report-xunit-trx --report-xunit-trx-filename "$1-${project##*/}.trx" --results-directory "$results" || status=1
     done
     return "$status"
 }
 
-if printf '%s\n' "$@" | grep --invert-match --line-regexp -e fast -e swedish -e dotnet10 -e dotnet11 -e site >/dev/null; then
-    step "prepare the slow suite" prepare_slow_suite
-    [ "$broken" -eq 0 ] || finish
-    export COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
-fi
+# The tests always use the same seeds, and this search draws new ones. After 50 minutes, it fails and names the coverage that it lacks.
+run_simulator() {
+    timeout --kill-after=30 60m dotnet run --configuration Release --project tests/Simulation -- \
+        --minutes 50 --demand hours=60,commits=3000000,leaders=8000,marks=5 --until-covered
+}
 
-# One project runs at a time, because most of them start several servers whose timeouts are real.
-for part in "$@"; do
-    if [ "$part" = fast ]; then
-        step fast run_tests
-    elif [ "$part" = swedish ]; then
-        step swedish run_in_swedish
-    elif [ "$part" = dotnet10 ] || [ "$part" = dotnet11 ]; then
-        step "$part" run_on_runtime "${part#dotnet}.0.0"
-    elif [ "$part" = site ]; then
-        step site eng/build-site.sh
-    elif [ "$part" = Platform.Tests ]; then
-        step "build the arm64 and Windows servers" eng/build-platforms.sh
-        step "$part" run_tests --no-build --project "tests/Slow/$part"
-    elif [ "$part" = Planted.Tests ]; then
-        step "$part" run_tests --project "tests/Slow/$part"
-    elif [ "$part" = Cli.Slow.Tests ]; then
-        step "install the ReadyToRun tool" install_tool ReadyToRun
-        step "install the native tool" install_tool Native
-        native=$PWD/artifacts/tool/Native/coordination
-        COORDINATION_TOOL_PROGRAM=$native step "$part" run_tests --no-build --project "tests/Slow/$part"
-        COORDINATION_TOOL_PROGRAM=$native step "Cli.Tests, native" run_tests --no-build --project tests/Cli.Tests
-    else
-        step "$part" run_tests --no-build --project "tests/Slow/$part"
+run_kazoo() {
+    CONFORMANCE_RESULTS=$results timeout --kill-after=30 "$time_limit" eng/conformance/kazoo.sh "$@"
+}
+
+run_tool_tests() {
+    local status=0
+    run_tests --project tests/Slow/Cli.Slow.Tests --filter-not-namespace '*.Kubernetes' || status=1
+    run_tests --project tests/Cli.Tests || status=1
+    return "$status"
+}
+
+run_part() {
+    case $1 in
+        fast) run_tests ;;
+        swedish) run_in_swedish ;;
+        dotnet10 | dotnet11) run_on_runtime "${1#dotnet}.0.0" ;;
+        site) eng/build-site.sh ;;
+        simulator) run_simulator ;;
+        kazoo) run_kazoo ;;
+        kazoo-ensemble) run_kazoo --ensemble ;;
+        Cli.Slow.Tests) run_tool_tests ;;
+        Kubernetes) run_tests --project tests/Slow/Cli.Slow.Tests --filter-namespace '*.Kubernetes' ;;
+        *) run_tests --project "tests/Slow/$1" ;;
+    esac
+}
+
+has_test_results() { [ -n "$(find "$results" -name '*.trx' -print -quit)" ]; }
+
+# Prints the commit, or nothing if the working tree differs from it.
+clean_commit() { [ -n "$(git status --porcelain)" ] || git rev-parse HEAD; }
+
+# prepare NEED: remembers a success, so that each need is prepared once in a run.
+prepare() { "prepare_$1" && prepared[$1]=yes; }
+
+# check_part PART: runs a part with its own folder of results, and records whether it passed.
+check_part() {
+    local part=$1 results=$results/$1 started=$SECONDS need
+    local -x COORDINATION_PROOF_REPORT=$results/measurements.txt
+    mkdir -p "$results"
+    for need in $(needs_of "$part"); do
+        [ "${prepared[$need]}" = yes ] || { echo "$part cannot run, because the step 'prepare $need' failed." >&2; return 1; }
+        [ "$need" != server ] || local -x COORDINATION_SERVER_PROGRAM=$PWD/artifacts/server/Coordination.Server
+        [ "$need" != tool ] || local -x COORDINATION_TOOL_PROGRAM=$PWD/artifacts/tool/Native/coordination
+    done
+
+    # A skipped test does not fail "dotnet test", but it fails the report.
+    if ! run_part "$part" || { has_test_results && ! /usr/bin/python3 eng/test-report.py "$results" >/dev/null; }; then
+        rm -f "$passed"/*/"$part"
+        return 1
     fi
+
+    if [ -n "$commit" ] && [ "$(clean_commit)" = "$commit" ]; then
+        mkdir -p "$passed/$COORDINATION_PROOF"
+        echo "$commit $((SECONDS - started))" >"$passed/$COORDINATION_PROOF/$part"
+    fi
+}
+
+# skip_if_passed PART: succeeds if the part has passed on the commit of --since, or on a later one in the history of HEAD.
+skip_if_passed() {
+    local record=$passed/$COORDINATION_PROOF/$1 passed_on seconds
+    [ -n "$since" ] && [ -f "$record" ] && read -r passed_on seconds <"$record" || return
+    git merge-base --is-ancestor "$since" "$passed_on" && git merge-base --is-ancestor "$passed_on" HEAD || return
+    outcomes+=("$1: skipped, because it passed on ${passed_on:0:8} in $seconds s")
+    echo "=== ${outcomes[-1]}"
+}
+
+commit=$(clean_commit)
+[ -n "$commit" ] || echo "The working tree has changes, so this run records no part as passed."
+
+# One part runs at a time, because most of them start several servers whose timeouts are real.
+for part in "${chosen[@]}"; do
+    skip_if_passed "$part" && continue
+    for need in $(needs_of "$part"); do
+        if [ -z "${prepared[$need]:-}" ]; then
+            prepared[$need]=no
+            step "prepare $need" prepare "$need"
+        fi
+        [ "${prepared[$need]}" = yes ] || break
+    done
+    step "$part" check_part "$part"
 done
 
-# The site has no tests, and the report fails a run without any.
-[ "$*" != site ] || exit "$broken"
-finish
+# Some parts have no tests, and the report fails a run without any.
+has_test_results && finish
+printf '=== %s\n' "${outcomes[@]}" "finished after $SECONDS s"
+exit "$broken"

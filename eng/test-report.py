@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Summarizes the TRX files in a directory: the slowest classes, the failed tests and the totals.
+"""Summarizes the TRX files in a directory and its subdirectories: the slowest classes, the failed tests and the totals.
 
 The exit code is 0 only if tests ran and all of them passed. A skipped test counts as failed.
 """
@@ -21,7 +21,7 @@ def main(directory: Path) -> int:
     durations: Counter[str] = Counter()
     failures: list[str] = []
     passed = 0
-    for file in sorted(directory.glob("*.trx")):
+    for file in sorted(directory.rglob("*.trx")):
         run = ElementTree.parse(file)
         classes = {test.get("id"): test.find("{*}TestMethod").get("className") for test in run.iterfind(".//{*}UnitTest")}
         for result in run.iterfind(".//{*}UnitTestResult"):

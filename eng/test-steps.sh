@@ -8,6 +8,8 @@ rm -rf "$results"
 mkdir -p "$results"
 broken=0
 outcomes=()
+# The limit only ends a run that hangs. 0 turns it off.
+time_limit=60m
 
 # step NAME COMMAND...: a failed step does not stop the later ones.
 step() {
@@ -19,9 +21,9 @@ step() {
     echo "=== ${outcomes[-1]}"
 }
 
-# run_tests ARGUMENT...: calls "dotnet test" and records every test's result and duration. The time limit only ends a run that hangs.
+# run_tests ARGUMENT...: calls "dotnet test" and records every test's result and duration.
 run_tests() {
-    timeout --kill-after=30 60m dotnet test --report-xunit-trx --results-directory "$results" "$@"
+    timeout --kill-after=30 "$time_limit" dotnet test --report-xunit-trx --results-directory "$results" "$@"
 }
 
 # run_category CATEGORY ARGUMENT...: runs the slow tests of one category. It skips projects without such tests.
