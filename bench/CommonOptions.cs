@@ -12,7 +12,17 @@ internal static class CommonOptions
 
     public static Option<bool> Markdown() => new("--markdown") { Description = "Also replace the command's table in the manual." };
 
-    public static Option<bool> Quick() => new("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
+    /// <param name="markdown">The command's <see cref="Markdown"/> option, which a smoke test must not use.</param>
+    public static Option<bool> Quick(Option<bool> markdown)
+    {
+        Option<bool> quick = new("--quick") { Description = "Run a short smoke test. The results are not meaningful." };
+        quick.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<bool>() && result.GetValue(markdown))
+                result.AddError("The results of --quick are not meaningful, so --markdown cannot write them into the manual. Remove one of the two.");
+        });
+        return quick;
+    }
 
     public static Option<bool> Jit() => new("--jit") { Description = "Use the server as built instead of publishing it with Native AOT." };
 

@@ -68,7 +68,7 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
         foreach ((TimeSpan delay, ArrivalRun run, RateSearch? search) in rows)
         {
             bool foundNoRate = search is not null && !run.Holds;
-            HasFailed |= foundNoRate || run.Failed > 0;
+            HasFailed |= run.Failed > 0;
             (string rate, string? range) = foundNoRate ? ("none", null) : (Table.Number(run.Rate), search?.Range);
             Table.Add(
                 system, $"{delay.TotalMilliseconds}", call, rate, range ?? "",

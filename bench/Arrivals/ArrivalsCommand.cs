@@ -10,7 +10,7 @@ namespace Coordination.Bench.Arrivals;
 
 /// <summary>
 /// <c>arrivals</c>: finds the highest rate at which one application's requests can arrive with a p99 under 100 ms and no failure. With
-/// <c>--rates</c> it measures those rates instead, and the exit code is 1 if a request fails. A search exits with 1 if no rate holds.
+/// <c>--rates</c> it measures those rates instead. The exit code is 1 if a request fails at a reported rate.
 /// </summary>
 internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, SdkBuild[] sdks, string[] calls, int instances, TimeSpan hold, TimeSpan? timeout)
 {

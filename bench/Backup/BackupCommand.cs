@@ -12,7 +12,7 @@ namespace Coordination.Bench.Backup;
 
 /// <summary>
 /// `backup`: compares the slowest write during a backup (taking and downloading a snapshot) with the slowest write under the same load
-/// without a backup. The exit code is 1 if a write takes more than 100 ms during a backup.
+/// without a backup. The target is that no write takes more than 100 ms during a backup.
 /// </summary>
 internal static class BackupCommand
 {
@@ -32,16 +32,15 @@ internal static class BackupCommand
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
-            (Table table, bool isMet) = await MeasureAsync(arguments.GetValue(runs), arguments.GetValue(znodes));
+            Table table = await MeasureAsync(arguments.GetValue(runs), arguments.GetValue(znodes));
             table.Show();
             if (arguments.GetValue(markdown))
                 BenchmarkPage.Replace("backup", $"{arguments.GetValue(runs)} backups of {arguments.GetValue(znodes):N0} znodes.", table);
-            return isMet ? 0 : 1;
         });
         return command;
     }
 
-    private static async Task<(Table Table, bool IsMet)> MeasureAsync(int runs, int znodes)
+    private static async Task<Table> MeasureAsync(int runs, int znodes)
     {
         // Periodic snapshots are off, so that the baseline contains no snapshot.
         int port = ServerProcess.FreePort();
@@ -72,7 +71,7 @@ internal static class BackupCommand
             ["Writes", "Per second", "p99 ms", "p99.9 ms", "Longest ms", Table.MetColumn]);
         AddRow("without a backup", without, "");
         AddRow("during a backup", during, isMet ? "yes" : "NO");
-        return (table, isMet);
+        return table;
 
         void AddRow(string name, LatencyHistogram latency, string met) => table.Add(
             name,

@@ -8,7 +8,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Capacity;
 
-/// <summary>`capacity`: measures large trees and many sessions. The exit code is 1 if a restart is too slow or a session expires.</summary>
+/// <summary>`capacity`: measures large trees and many sessions. The exit code is 1 if a session expires in the failover.</summary>
 internal static class CapacityCommand
 {
     private const double RestartTargetSeconds = 10;
@@ -41,7 +41,8 @@ internal static class CapacityCommand
                 "Expired sessions", "A change seen by all (ms)", Table.MetColumn);
             var trees = new Table("A standalone server", "Znodes", "Memory (MB)", "Restart (s)", "Memory after the restart (MB)", Table.MetColumn);
             bool haveSurvived = Report("capacity-sessions", fleets, arguments.GetValue(sessions)!, AddFleet);
-            return Report("capacity-znodes", trees, arguments.GetValue(znodes)!, AddTree) && haveSurvived ? 0 : 1;
+            Report("capacity-znodes", trees, arguments.GetValue(znodes)!, AddTree);
+            return haveSurvived ? 0 : 1;
         });
         return command;
     }

@@ -14,7 +14,7 @@ internal static class FleetRun
         "A fleet reconnects", "Sessions", "Memory per session (kB)", "Leader killed: all back (s)", "All restarted: all answered (s)",
         "Connections", "Expired sessions", Table.MetColumn);
 
-    public static async Task<bool> AddAsync(Table table, int size, bool usesTls)
+    public static async Task AddAsync(Table table, int size, bool usesTls)
     {
         using InitEnsemble ensemble = InitEnsemble.Coordination(usesTls);
         ensemble.AwaitLeader();
@@ -47,7 +47,6 @@ internal static class FleetRun
                 $"{Table.Number(size)} {(usesTls ? "with TLS" : "in plain text")}", Table.Number(memory), Table.Number(failover),
                 Table.Number(restart), Table.Number(fleet.Sum(static session => session.Connections) - earlier), $"{expired}",
                 expired == 0 ? "yes" : "NO");
-            return expired == 0;
         }
         finally
         {

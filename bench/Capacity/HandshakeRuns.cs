@@ -22,7 +22,7 @@ internal static class HandshakeRuns
 
     public static Table CreateTable() => new("TLS handshakes", "Measurement", "Result", "Baseline", "Ratio", Table.TargetColumn, Table.MetColumn);
 
-    public static async Task<bool> AddCpuAsync(Table table)
+    public static async Task AddCpuAsync(Table table)
     {
         using InitEnsemble ensemble = InitEnsemble.Coordination(usesTls: true);
         using ServerProcess bare = BareTlsServer.Launch(Path.Combine(ensemble.Folder, "member-1"));
@@ -39,11 +39,11 @@ internal static class HandshakeRuns
             clients.Add(((await CpuOfAsync(bare, () => RunSdkAsync(ensemble, bare.EndPoint))).Client, bareClient));
         }
 
-        bool isServerMet = AddCpu(table, "Server", servers[WarmUpRounds..]);
-        return AddCpu(table, "SDK", clients[WarmUpRounds..]) && isServerMet;
+        AddCpu(table, "Server", servers[WarmUpRounds..]);
+        AddCpu(table, "SDK", clients[WarmUpRounds..]);
     }
 
-    public static async Task<bool> AddOverloadAsync(Table table)
+    public static async Task AddOverloadAsync(Table table)
     {
         using InitEnsemble ensemble = InitEnsemble.Coordination(usesTls: true);
         IPEndPoint member = ensemble.AwaitLeader().EndPoint;
@@ -63,15 +63,13 @@ internal static class HandshakeRuns
         double rate = counted.Count(static counts => counts) / (OverloadSeconds / 2.0);
         bool isMet = rate / capacity >= MinOverloadRatio;
         Add(table, "Handshakes per second at three times the capacity, against the capacity", rate, capacity, MinOverloadRatio, isMet);
-        return isMet;
     }
 
-    private static bool AddCpu(Table table, string side, List<(double Result, double Baseline)> rounds)
+    private static void AddCpu(Table table, string side, List<(double Result, double Baseline)> rounds)
     {
         (double result, double baseline) = rounds.OrderBy(static round => round.Result / round.Baseline).ElementAt(rounds.Count / 2);
         bool isMet = result / baseline <= MaxCpuRatio;
         Add(table, $"{side} CPU per connection (ms), against a bare SslStream", result, baseline, MaxCpuRatio, isMet);
-        return isMet;
     }
 
     private static void Add(Table table, string name, double result, double baseline, double target, bool isMet) => table.Add(

@@ -4,7 +4,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Changes;
 
-/// <summary>`changes`: measures how the cost of a change grows with the watched data. The exit code is 1 if a target is missed.</summary>
+/// <summary>`changes`: measures how the cost of a change grows with the watched data.</summary>
 internal static class ChangesCommand
 {
     private const int Growth = 10;
@@ -17,7 +17,7 @@ internal static class ChangesCommand
         Option<int> runs = CommonOptions.Runs(7);
         Option<string[]> only = CommonOptions.Only();
         Option<bool> markdown = CommonOptions.Markdown();
-        var command = new Command("changes", "Measure the cost of a change at two sizes. Exits with 1 if a target is missed.")
+        var command = new Command("changes", "Measure the cost of a change at two sizes.")
         {
             runs, only, markdown,
         };
@@ -31,7 +31,7 @@ internal static class ChangesCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(int runs, string[] only, bool writesPage)
+    private static async Task RunAsync(int runs, string[] only, bool writesPage)
     {
         using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
         var table = new Table(
@@ -54,7 +54,6 @@ internal static class ChangesCommand
         Console.WriteLine(ResultTable.Outcome(missed, met.Count));
         if (writesPage)
             BenchmarkPage.Replace("changes", $"Medians of {runs * SinglesPerRun} single changes and {runs} full changes.", table);
-        return missed == 0 ? 0 : 1;
     }
 
     private static async Task<(SizePair Single, SizePair Full)> MeasureAsync(string server, ChangeReader reader, int runs)

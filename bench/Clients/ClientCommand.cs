@@ -4,18 +4,16 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>`client`: compares the SDK with Curator and the Java client. The exit code is 1 if a target is missed.</summary>
+/// <summary>`client`: compares the SDK with Curator and the Java client.</summary>
 internal static class ClientCommand
 {
-    private const int NotMet = 1;
-
     public static Command Create()
     {
         Option<int> runs = CommonOptions.Runs(5);
         Option<double> seconds = CommonOptions.Seconds(2);
-        Option<bool> quick = CommonOptions.Quick();
         Option<bool> markdown = CommonOptions.Markdown();
-        var command = new Command("client", "Compare the SDK with Curator and the Java client. Exits with 1 if a target is missed.")
+        Option<bool> quick = CommonOptions.Quick(markdown);
+        var command = new Command("client", "Compare the SDK with Curator and the Java client.")
         {
             runs, seconds, quick, markdown,
         };
@@ -24,7 +22,7 @@ internal static class ClientCommand
             if (!KnownServers.ApacheIsInstalled || !ClientProcess.JavaIsInstalled)
             {
                 Console.WriteLine("Not measured: Apache ZooKeeper, Curator or a Java compiler is missing. Run eng/install-peers.sh.");
-                return 0;
+                return;
             }
 
             bool isQuick = arguments.GetValue(quick);
@@ -34,8 +32,7 @@ internal static class ClientCommand
                 isQuick ? 1 : arguments.GetValue(runs),
                 TimeSpan.FromSeconds(isQuick ? 0.2 : arguments.GetValue(seconds)),
                 isQuick ? TimeSpan.Zero : TimeSpan.FromSeconds(20));
-            int missed = Run(settings, arguments.GetValue(markdown));
-            return missed == 0 || isQuick ? 0 : NotMet;
+            Run(settings, arguments.GetValue(markdown));
         });
         return command;
     }
@@ -48,7 +45,7 @@ internal static class ClientCommand
         return command;
     }
 
-    private static int Run(ClientSettings settings, bool writesPage)
+    private static void Run(ClientSettings settings, bool writesPage)
     {
         IReadOnlyList<ResultRow> rows = new ClientRun(settings).Measure();
         Table table = ResultTable.Beside("Java", rows, "Clients (medians)");
@@ -57,6 +54,5 @@ internal static class ClientCommand
         Console.WriteLine(ResultTable.Outcome(missed, rows.Count));
         if (writesPage)
             BenchmarkPage.Replace("client", $"Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table);
-        return missed;
     }
 }

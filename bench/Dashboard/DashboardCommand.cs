@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Bench.Dashboard;
 
-/// <summary>`dashboard`: measures the response time of each page on a large tree. The exit code is 1 if a target is missed.</summary>
+/// <summary>`dashboard`: measures the response time of each page on a large tree.</summary>
 internal static class DashboardCommand
 {
     private const double TargetMilliseconds = 300;
@@ -27,7 +27,7 @@ internal static class DashboardCommand
         };
         var apache = new Option<bool>("--apache") { Description = "Use Apache ZooKeeper as the server." };
         Option<bool> markdown = CommonOptions.Markdown();
-        var command = new Command("dashboard", "Measure the dashboard's pages on a large tree. Exits with 1 if a target is missed.")
+        var command = new Command("dashboard", "Measure the dashboard's pages on a large tree.")
         {
             znodes, shapes, apache, markdown,
         };
@@ -36,7 +36,7 @@ internal static class DashboardCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(int znodes, TreeShape[] shapes, bool usesApache, bool writesPage)
+    private static async Task RunAsync(int znodes, TreeShape[] shapes, bool usesApache, bool writesPage)
     {
         var table = new Table(
             $"Dashboard with {znodes} znodes (ms)", "Tree", "Page", "First", "Slowest", "Rows", "Complete", "MiB", Table.MetColumn);
@@ -71,7 +71,6 @@ internal static class DashboardCommand
             BenchmarkPage.Replace("dashboard", $"One run, with {znodes:#,0} znodes in each tree.", summary);
         int missed = met.Count(static isMet => !isMet);
         Console.WriteLine(ResultTable.Outcome(missed, met.Count));
-        return missed == 0 ? 0 : 1;
     }
 
     /// <summary>Measures a page in a new application, so that the first request starts without a session or cached data.</summary>

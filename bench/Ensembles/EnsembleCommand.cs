@@ -5,10 +5,9 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>`ensemble`: compares two ensembles of three servers. The exit code is 1 if a target is missed.</summary>
+/// <summary>`ensemble`: compares two ensembles of three servers.</summary>
 internal static class EnsembleCommand
 {
-    private const int NotMet = 1;
     private const int MaxAttempts = 3;
 
     public static Command Create()
@@ -18,11 +17,11 @@ internal static class EnsembleCommand
         var kills = new Option<int>("--kills") { Description = "Number of times to kill the leader.", DefaultValueFactory = _ => 30 };
         var stops = new Option<int>("--stops") { Description = "Number of SIGSTOPs of the leader.", DefaultValueFactory = _ => 3 };
         var restarts = new Option<int>("--restarts") { Description = "Number of rolling restarts.", DefaultValueFactory = _ => 10 };
-        Option<bool> quick = CommonOptions.Quick();
         var skipApache = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
         Option<bool> markdown = CommonOptions.Markdown();
+        Option<bool> quick = CommonOptions.Quick(markdown);
         Option<string[]> only = CommonOptions.Only();
-        var command = new Command("ensemble", "Compare a three-server ensemble with Apache ZooKeeper. Exits with 1 if a target is missed.")
+        var command = new Command("ensemble", "Compare a three-server ensemble with Apache ZooKeeper.")
         {
             runs, seconds, kills, stops, restarts, quick, skipApache, markdown, only,
         };
@@ -44,13 +43,12 @@ internal static class EnsembleCommand
             };
             if (!isQuick)
                 KnownServers.UsePublished();
-            bool areMet = Run(settings, arguments.GetValue(markdown));
-            return areMet || isQuick ? 0 : NotMet;
+            Run(settings, arguments.GetValue(markdown));
         });
         return command;
     }
 
-    private static bool Run(EnsembleSettings settings, bool writesPage)
+    private static void Run(EnsembleSettings settings, bool writesPage)
     {
         (EnsembleRun run, IReadOnlyList<ResultRow> measured) = Measure(settings);
         IReadOnlyList<ResultRow> rows = [.. measured.Where(static row => !double.IsNaN(row.Coordination))];
@@ -70,8 +68,6 @@ internal static class EnsembleCommand
                 """,
                 table);
         }
-
-        return missed == 0;
     }
 
     private static (EnsembleRun Run, IReadOnlyList<ResultRow> Rows) Measure(EnsembleSettings settings)

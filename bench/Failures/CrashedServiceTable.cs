@@ -37,6 +37,7 @@ internal sealed class CrashedServiceTable(string[] only) : FailureTable(
             foreach ((Caller caller, Reply[] replies) in callers.Zip(await Task.WhenAll(instances.Select(CallAsync))))
             {
                 int failed = replies.Count(static reply => reply.Failed);
+                CountFailures(caller.Deployment, failed);
                 Add(
                     caller.Deployment.IsApache ? null : failed == 0,
                     caller.Deployment.Name, caller.Title, $"{failed}", Table.Number(replies.Max(static reply => reply.Seconds)));

@@ -11,7 +11,8 @@ internal abstract class FailureTable(string name, string[] only, string title, p
 
     public bool HasRows { get; private set; }
 
-    public bool IsMet { get; private set; } = true;
+    /// <summary>Whether a request failed although Coordination promises that none does. A slow request only misses a target.</summary>
+    public bool HasFailed { get; private set; }
 
     public abstract Task MeasureAsync(Deployment coordination, Deployment apache);
 
@@ -25,6 +26,7 @@ internal abstract class FailureTable(string name, string[] only, string title, p
     {
         Results.Add([.. cells, isMet switch { true => "yes", false => "NO", null => "" }]);
         HasRows = true;
-        IsMet &= isMet != false;
     }
+
+    protected void CountFailures(Deployment deployment, int failed) => HasFailed |= !deployment.IsApache && failed > 0;
 }

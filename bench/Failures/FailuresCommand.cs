@@ -4,7 +4,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Failures;
 
-/// <summary>`failures`: measures five kinds of failure at an application's HTTP endpoints. The exit code is 1 if a target is missed.</summary>
+/// <summary>`failures`: measures five kinds of failure at an application's HTTP endpoints. The exit code is 1 if a request to Coordination fails.</summary>
 internal static class FailuresCommand
 {
     private const string RowNames = "silent/SYSTEM/{follower,leader,kill}, address/SYSTEM/{follower,leader,firewall}, "
@@ -47,7 +47,7 @@ internal static class FailuresCommand
         }
 
         if (tables.Any(static table => table.HasRows))
-            return tables.All(static table => table.IsMet) ? 0 : 1;
+            return tables.Any(static table => table.HasFailed) ? 1 : 0;
         await Console.Error.WriteLineAsync($"No row matches --only. The names are {RowNames}.");
         return 2;
     }

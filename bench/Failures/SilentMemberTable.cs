@@ -48,6 +48,7 @@ internal sealed class SilentMemberTable(string[] only) : FailureTable(
         {
             int failed = replies.Count(static reply => reply.Failed);
             double longest = replies.Max(static reply => reply.Seconds);
+            CountFailures(deployment, failed);
             Add(
                 deployment.IsApache ? null : failed == 0 && longest <= 2.5,
                 deployment.Name, fault.Title, index == 0 ? "That member" : "A healthy follower", $"{failed}", Table.Number(longest));

@@ -39,6 +39,7 @@ internal sealed class SingleAddressTable(string[] only) : FailureTable(
 
         int failed = replies.Count(static reply => reply.Failed);
         double longest = replies.Max(static reply => reply.Seconds);
+        CountFailures(deployment, failed);
         Add(deployment.IsApache ? null : failed == 0 && longest <= 3, deployment.Name, fault.Title, $"{failed}", Table.Number(longest));
     }
 

@@ -50,8 +50,12 @@ internal sealed class SlowDiskTable(string[] only) : FailureTable(
                 requests.Count(request => !request.Failed && request.At >= faultAt + from && request.At < faultAt + to) / (to - from);
             (double before, double during) = (Rate(-2, 0), Rate(0, 8));
             int failed = requests.Count(static request => request.Failed);
+            if (before == 0 && !deployment.IsApache)
+                throw new InvalidOperationException("No lock was granted before the fault, so the run is invalid.");
+
+            CountFailures(deployment, failed);
             Add(
-                deployment.IsApache ? null : before > 0 && during > 0.9 * before && failed == 0,
+                deployment.IsApache ? null : during > 0.9 * before && failed == 0,
                 index == 0 ? deployment.Name : "Curator on Coordination", role, $"{delay}", Table.Rounded(before), Table.Rounded(during),
                 Table.Percent(during / before), $"{failed}");
         }

@@ -4,7 +4,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Locks;
 
-/// <summary>`locks`: compares the SDK's lock with DistributedLock on Redis and PostgreSQL. The exit code is 1 if a target is missed.</summary>
+/// <summary>`locks`: compares the SDK's lock with DistributedLock on Redis and PostgreSQL.</summary>
 internal static class LocksCommand
 {
     private const int Redis = 2;
@@ -38,17 +38,16 @@ internal static class LocksCommand
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
-            (Table table, bool isMet) = await MeasureAsync(
+            Table table = await MeasureAsync(
                 arguments.GetValue(rows)!, arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             table.Show();
             if (arguments.GetValue(markdown))
                 BenchmarkPage.Replace("locks", $"Medians of {arguments.GetValue(runs)} runs of {arguments.GetValue(seconds)} s.", table);
-            return isMet ? 0 : 1;
         });
         return command;
     }
 
-    private static async Task<(Table Table, bool IsMet)> MeasureAsync(int[] rows, int runs, TimeSpan duration)
+    private static async Task<Table> MeasureAsync(int[] rows, int runs, TimeSpan duration)
     {
         using LockSystem coordination = LockSystem.Sdk(KnownServers.Coordination(KnownServers.CoordinationName, []));
         using LockSystem redis = LockSystem.Redis(isDurable: false);
@@ -64,7 +63,6 @@ internal static class LocksCommand
         {
             ConsoleOnly = ["Cycles/s"],
         };
-        bool isMet = true;
         foreach ((LockWorkload workload, int peer, double target) in Rows.Where((_, index) => rows.Contains(index + 1)))
         {
             foreach (LockSystem system in systems)
@@ -80,7 +78,6 @@ internal static class LocksCommand
 
             double[] rates = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.PerSecond)))];
             double ratio = rates[0] / rates[peer];
-            isMet &= ratio >= target;
             double[] waits = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.LongestWait.TotalSeconds)))];
             string[] Cells(int own) =>
             [
@@ -92,6 +89,6 @@ internal static class LocksCommand
             table.Add([workload.Title, "Three members, TLS", .. Cells(1), "", ""]);
         }
 
-        return (table, isMet);
+        return table;
     }
 }

@@ -5,20 +5,18 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Standalone;
 
-/// <summary>`bars`: measures a standalone server. The exit code is 1 if a performance target is missed.</summary>
+/// <summary>`bars`: measures a standalone server.</summary>
 internal static class StandaloneCommand
 {
-    private const int NotMet = 1;
-
     public static Command Create()
     {
         Option<int> runs = CommonOptions.Runs(5);
         Option<double> seconds = CommonOptions.Seconds(0.8);
-        Option<bool> quick = CommonOptions.Quick();
         Option<bool> markdown = CommonOptions.Markdown();
+        Option<bool> quick = CommonOptions.Quick(markdown);
         Option<string[]> only = CommonOptions.Only();
         var clientTls = new Option<bool>("--client-tls") { Description = "Measure throughput with TLS between clients and server instead." };
-        var command = new Command("bars", "Compare a standalone server with Apache ZooKeeper. Exits with 1 if a target is missed.")
+        var command = new Command("bars", "Compare a standalone server with Apache ZooKeeper.")
         {
             runs, seconds, quick, markdown, only, clientTls,
         };
@@ -36,16 +34,20 @@ internal static class StandaloneCommand
             };
             if (!isQuick)
                 KnownServers.UsePublished();
-            if (!arguments.GetValue(clientTls))
-                return Run(settings, arguments.GetValue(markdown));
-
-            using var tls = new TlsRun(settings, arguments.GetValue(markdown));
-            return tls.ToClients() ? 0 : NotMet;
+            if (arguments.GetValue(clientTls))
+            {
+                using var tls = new TlsRun(settings, arguments.GetValue(markdown));
+                tls.ToClients();
+            }
+            else
+            {
+                Run(settings, arguments.GetValue(markdown));
+            }
         });
         return command;
     }
 
-    private static int Run(StandaloneSettings settings, bool writesPage)
+    private static void Run(StandaloneSettings settings, bool writesPage)
     {
         List<ResultRow> rows = [.. new StandaloneRun(settings).Measure()];
         if (settings.WithMemory)
@@ -56,6 +58,5 @@ internal static class StandaloneCommand
         Console.WriteLine(ResultTable.Outcome(missed, rows.Count));
         if (writesPage)
             BenchmarkPage.Replace("bars", $"Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.\n{WarmUp.ApacheNote}", table);
-        return missed == 0 ? 0 : NotMet;
     }
 }

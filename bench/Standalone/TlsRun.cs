@@ -34,8 +34,8 @@ internal sealed class TlsRun : IDisposable
         File.WriteAllText($"{_stores.FullName}/trust.pem", _certificate.ExportCertificatePem() + "\n");
     }
 
-    /// <summary>Measures TLS between clients and a standalone server, and returns whether the reads meet their target.</summary>
-    public bool ToClients()
+    /// <summary>Measures TLS between clients and a standalone server.</summary>
+    public void ToClients()
     {
         string[] Settings(int port) =>
         [
@@ -58,7 +58,7 @@ internal sealed class TlsRun : IDisposable
         (int ownPort, int apachePort) = (ServerProcess.FreePort(), ServerProcess.FreePort());
         using ServerProcess own = KnownServers.Coordination(KnownServers.CoordinationName, Settings(ownPort));
         using ServerProcess apache = KnownServers.Apache(Settings(apachePort));
-        return Compare(
+        Compare(
             [new(Workload.Get, 10, 10, 100), new(Workload.Get, 1, 1, 100), new(Workload.Set, 10, 10, 100)],
             Secure(own, ownPort), new(own.EndPoint, own.Id), Secure(apache, apachePort));
     }
@@ -76,7 +76,7 @@ internal sealed class TlsRun : IDisposable
         $"{prefix}.trustStore.location={_stores.FullName}/trust.pem",
     ];
 
-    private bool Compare(Cell[] cells, LoadTarget withTls, LoadTarget withoutTls, LoadTarget apacheWithTls)
+    private void Compare(Cell[] cells, LoadTarget withTls, LoadTarget withoutTls, LoadTarget apacheWithTls)
     {
         LoadTarget[] targets = [withTls, withoutTls, apacheWithTls];
         var table = new Table(
@@ -85,7 +85,6 @@ internal sealed class TlsRun : IDisposable
         {
             ConsoleOnly = ["With TLS", "Without TLS", "Apache with TLS", "Generator CPU"],
         };
-        bool areMet = true;
         foreach (Cell cell in cells)
         {
             string name = $"{cell.Workload.ToString().ToLowerInvariant()} {cell.Sessions}x{cell.Pipeline}";
@@ -95,7 +94,6 @@ internal sealed class TlsRun : IDisposable
                 duration => new LoadDriver(target).Drive(cell, duration))]);
             (double secure, double plain, double apache) = (samples[0].PerSecond, samples[1].PerSecond, samples[2].PerSecond);
             bool isMet = cell.Workload != Workload.Get || secure / apache >= TimesApache;
-            areMet &= isMet;
             table.Add(
                 name, Table.Number(secure), Table.Number(plain),
                 Table.Ratio(secure / plain), Table.Number(apache), Table.Ratio(secure / apache), Table.Percent(samples[0].GeneratorLoad),
@@ -105,6 +103,5 @@ internal sealed class TlsRun : IDisposable
         table.Show();
         if (_writesPage)
             BenchmarkPage.Replace("client-tls", $"Medians of {_runs} runs of {_duration.TotalSeconds:0.##} s.\n{WarmUp.ApacheNote}", table);
-        return areMet;
     }
 }

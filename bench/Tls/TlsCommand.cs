@@ -8,7 +8,7 @@ namespace Coordination.Bench.Tls;
 
 /// <summary>
 /// `tls`: runs the SDK on the ensemble that <c>init</c> writes, beside the same ensemble without TLS and beside Apache ZooKeeper with the same
-/// files. The exit code is 1 if a target is missed.
+/// files.
 /// </summary>
 internal sealed class TlsCommand(int runs, TimeSpan duration)
 {
@@ -49,9 +49,8 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
             string[] words = arguments.GetValue(only)!;
             bool IsChosen(Row row) => words.Length == 0 || words.Any(word => row.Work.Title.Contains(word, StringComparison.Ordinal));
             var run = new TlsCommand(arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
-            bool areMet = await run.MeasureAsync(Rows.Where(IsChosen), withPeers: !arguments.GetValue(skipPeers));
+            await run.MeasureAsync(Rows.Where(IsChosen), withPeers: !arguments.GetValue(skipPeers));
             run.Report(arguments.GetValue(markdown));
-            return areMet ? 0 : 1;
         });
         return command;
     }
@@ -67,12 +66,11 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
             "tls", $"Medians and ranges of {runs} runs of {duration.TotalSeconds} s.\n{WarmUp.ApacheNote}", _rates);
     }
 
-    private async Task<bool> MeasureAsync(IEnumerable<Row> rows, bool withPeers)
+    private async Task MeasureAsync(IEnumerable<Row> rows, bool withPeers)
     {
         using InitEnsemble secure = InitEnsemble.Coordination(usesTls: true);
         using InitEnsemble plain = InitEnsemble.Coordination(usesTls: false);
         using InitEnsemble? apache = withPeers ? InitEnsemble.Apache() : null;
-        bool areMet = true;
         foreach ((SdkWorkload work, double goal, Workload? stubWork) in rows)
         {
             if (apache is not null)
@@ -91,15 +89,12 @@ internal sealed class TlsCommand(int runs, TimeSpan duration)
             double stub = withPeers && stubWork is { } kind ? MeasureStub(secure, new Cell(kind, work.Clients, work.Callers, 100)) : double.NaN;
             double target = stub < goal ? stub * ShareOfStub : goal;
             double ratio = withTls.RatioTo(without, static sample => sample.PerSecond);
-            areMet &= ratio >= target;
             _rates.Add(work.Title, withTls.RateWithRange, peer.RateWithRange, Table.Ratio(withTls.PerSecond / peer.PerSecond));
             _cost.Add(
                 work.Title, Table.Ratio(ratio), Table.Ratio(withTls.RatioTo(without, static sample => sample.ServerCpu)),
                 Table.Ratio(withTls.RatioTo(without, static sample => sample.GeneratorLoad / sample.PerSecond)), Table.Ratio(stub),
                 Table.Ratio(target), ratio >= target ? "yes" : "NO");
         }
-
-        return areMet;
     }
 
     /// <summary>The share of its throughput that the stub keeps when it and the load generator use TLS.</summary>
