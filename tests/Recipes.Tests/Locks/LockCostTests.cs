@@ -103,6 +103,8 @@ public sealed class LockCostTests
             [.. Enumerable.Range(0, Waiters).Select(_ => locks.CreateLock("queue").TryAcquireAsync(TimeSpan.FromSeconds(1)).AsTask())];
         await RecipeFixture.UntilChildrenAsync(log.Other, Path, Waiters + 1);
 
+        // A caller that handled its reply while the others time out would look like a rush, whose overtime never ends on this clock.
+        await log.UntilJoinedAsync(Path, QueueRules.Mutex().Kinds[0]);
         time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.All(await Task.WhenAll(waiters).WaitAsync(Hang.Limit), Assert.Null);

@@ -223,15 +223,12 @@ public sealed class RushTests : IAsyncLifetime
     private async Task<Task<IAsyncDisposable?>[]> QueueAsync(string kind, int callers, TimeSpan wait)
     {
         Task<IAsyncDisposable?>[] waiters = await StartAsync(kind, callers, wait);
-        LocalQueues queues = ClientState.Of(_log.Client).LocalQueues;
-        LocalWaiter probe = kind switch
+        await (kind switch
         {
-            "lock" => queues.Enter(Path, QueueRules.Mutex().Kinds[0]),
-            "read" or "write" => queues.Enter(Path, QueueRules.ReaderWriter().Kinds[kind == "read" ? 0 : 1]),
-            _ => queues.Enter(Path + "/locks", QueueRules.Mutex().Kinds[0]),
-        };
-        probe.Leave();
-        await RecipeFixture.UntilAsync(() => probe.Queue.Joined == probe.Queue.Users, "all callers have joined");
+            "lock" => _log.UntilJoinedAsync(Path, QueueRules.Mutex().Kinds[0]),
+            "read" or "write" => _log.UntilJoinedAsync(Path, QueueRules.ReaderWriter().Kinds[kind == "read" ? 0 : 1]),
+            _ => _log.UntilJoinedAsync(Path + "/locks", QueueRules.Mutex().Kinds[0]),
+        });
         return waiters;
     }
 
