@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
@@ -6,11 +7,12 @@ namespace Coordination.Server.Tests;
 internal static class TimeSteps
 {
     /// <summary>Advances a clock until a task completes. Use it when the test cannot observe that the server has started a timeout.</summary>
-    public static Task AdvanceUntilAsync(this FakeTimeProvider time, Task task, TimeSpan step) => Eventually.HoldsAsync(
+    public static Task AdvanceUntilAsync(
+        this FakeTimeProvider time, Task task, TimeSpan step, [CallerArgumentExpression(nameof(task))] string expression = "") => Eventually.HoldsAsync(
         () =>
         {
             time.Advance(step);
             return task.IsCompleted;
         },
-        Hang.Limit, static () => "Advancing the clock had no effect.", TestContext.Current.CancellationToken);
+        () => $"{expression} did not complete in steps of {step}.");
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -10,14 +11,25 @@ public static class ChildWaiting
         this CoordinationClient client,
         ZnodePath path,
         Func<IReadOnlyList<string>?, bool> condition,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default,
+        [CallerArgumentExpression(nameof(condition))] string expression = "")
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Hang.Limit);
-        await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
+        IReadOnlyList<string>? names = null;
+        try
         {
-            if (condition(view.Current?.Names))
-                return;
+            await foreach (ChildrenView view in client.WatchChildrenAsync(path, limit.Token))
+            {
+                names = view.Current?.Names;
+                if (condition(names))
+                    return;
+            }
+        }
+        catch (OperationCanceledException e) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            string seen = names is null ? "was not found" : $"has the children [{string.Join(", ", names)}]";
+            throw new TimeoutException($"Timed out after {Hang.Limit}: {path} {seen}.\nCondition: {expression}", e);
         }
     }
 }

@@ -1,8 +1,10 @@
+using System.Runtime.CompilerServices;
+
 namespace Coordination.Testing;
 
 /// <summary>
 /// Polls for a change that raises no event, such as in a server's counters or a process's file descriptors. If an event exists, await it
-/// instead.
+/// instead. A timeout's message has the caller's description and the source text of the condition.
 /// </summary>
 public static class Eventually
 {
@@ -13,7 +15,8 @@ public static class Eventually
     /// <summary>Polls until a condition holds. <paramref name="describe"/> supplies the message for a timeout.</summary>
     /// <exception cref="TimeoutException">The condition did not hold within <paramref name="timeout"/>.</exception>
     public static async Task HoldsAsync(
-        Func<Task<bool>> condition, TimeSpan timeout, Func<string> describe, CancellationToken cancellationToken = default)
+        Func<Task<bool>> condition, TimeSpan timeout, Func<string> describe, CancellationToken cancellationToken = default,
+        [CallerArgumentExpression(nameof(condition))] string expression = "")
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
@@ -26,7 +29,7 @@ public static class Eventually
             if (isLast)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw new TimeoutException($"Timed out after {timeout}: {describe()}");
+                throw new TimeoutException($"Timed out after {timeout}: {describe()}\nCondition: {expression}");
             }
 
             await Task.Delay(interval, cancellationToken);
@@ -36,13 +39,17 @@ public static class Eventually
     /// <summary>Polls until a condition holds. <paramref name="describe"/> supplies the message for a timeout.</summary>
     /// <exception cref="TimeoutException">The condition did not hold within <paramref name="timeout"/>.</exception>
     public static Task HoldsAsync(
-        Func<bool> condition, TimeSpan timeout, Func<string> describe, CancellationToken cancellationToken = default) =>
-        HoldsAsync(() => Task.FromResult(condition()), timeout, describe, cancellationToken);
+        Func<bool> condition, TimeSpan timeout, Func<string> describe, CancellationToken cancellationToken = default,
+        [CallerArgumentExpression(nameof(condition))] string expression = "") =>
+        HoldsAsync(() => Task.FromResult(condition()), timeout, describe, cancellationToken, expression);
 
     /// <summary>Polls until a condition holds, for at most <see cref="Hang.Limit"/> and until the test is cancelled.</summary>
-    public static Task HoldsAsync(Func<Task<bool>> condition, Func<string> describe) =>
-        HoldsAsync(condition, Hang.Limit, describe, CurrentTest.Cancellation);
+    public static Task HoldsAsync(
+        Func<Task<bool>> condition, Func<string> describe, [CallerArgumentExpression(nameof(condition))] string expression = "") =>
+        HoldsAsync(condition, Hang.Limit, describe, CurrentTest.Cancellation, expression);
 
-    /// <inheritdoc cref="HoldsAsync(Func{Task{bool}}, Func{string})"/>
-    public static Task HoldsAsync(Func<bool> condition, Func<string> describe) => HoldsAsync(() => Task.FromResult(condition()), describe);
+    /// <inheritdoc cref="HoldsAsync(Func{Task{bool}}, Func{string}, string)"/>
+    public static Task HoldsAsync(
+        Func<bool> condition, Func<string> describe, [CallerArgumentExpression(nameof(condition))] string expression = "") =>
+        HoldsAsync(() => Task.FromResult(condition()), describe, expression);
 }

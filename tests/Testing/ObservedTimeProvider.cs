@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Testing;
@@ -16,7 +17,9 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
     /// counts only for its first firing.
     /// </summary>
     public Task WaitForTimerAsync(TimeSpan dueTime, int timers = 1) => Eventually.HoldsAsync(
-        () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers, () => $"no timer is due in {dueTime}.");
+        () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers,
+        () => $"expected {timers} of the timers to be due in {dueTime}, but they are due in "
+            + $"[{string.Join(", ", _deadlines.Values.Select(deadline => deadline - GetUtcNow()).Order())}].");
 
     /// <summary>Calls <see cref="WaitForTimerAsync"/>, and then advances the clock so that the timers fire.</summary>
     public async Task AdvanceToTimerAsync(TimeSpan dueTime, int timers = 1)
@@ -38,9 +41,9 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
     /// Advances the clock in steps until a task completes, and then awaits the task. More steps pass on a busy machine, so keep the step
     /// far shorter than any timeout that must not fire.
     /// </summary>
-    public async Task AdvanceUntilAsync(Task task, TimeSpan step)
+    public async Task AdvanceUntilAsync(Task task, TimeSpan step, [CallerArgumentExpression(nameof(task))] string expression = "")
     {
-        await Eventually.HoldsAsync(Step, static () => "the task did not complete.");
+        await Eventually.HoldsAsync(Step, () => $"{expression} did not complete in steps of {step}.");
         await task;
 
         bool Step()

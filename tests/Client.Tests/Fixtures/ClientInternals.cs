@@ -10,7 +10,7 @@ internal static class ClientInternals
     /// <summary>Waits until the client reports a reason for not being connected.</summary>
     public static Task WaitForProblemAsync(this CoordinationClient client, string text) => Eventually.HoldsAsync(
         () => client.ConnectionProblem?.Contains(text, StringComparison.Ordinal) == true,
-        () => $"the problem is '{client.ConnectionProblem}'");
+        () => $"expected a problem with '{text}', but it is '{client.ConnectionProblem}'");
 
     public static ValueTask<ZnodeOperations> OperationsAsync(this CoordinationClient client, CancellationToken cancellationToken) =>
         client.CallAsync(static (parts, _, _) => new ValueTask<ZnodeOperations>(parts.Operations), 0, cancellationToken);

@@ -8,7 +8,8 @@ internal static class LogWaiting
 {
     public static async Task<string> WaitForAsync(this FakeLogger logger, string text)
     {
-        await Eventually.HoldsAsync(() => Find() is not null, () => string.Join('\n', logger.Collector.GetSnapshot()));
+        await Eventually.HoldsAsync(
+            () => Find() is not null, () => $"the log lacks '{text}':\n{string.Join('\n', logger.Collector.GetSnapshot())}");
         return Find()!;
 
         string? Find() => logger.Collector.GetSnapshot().FirstOrDefault(record => record.Message.Contains(text, StringComparison.Ordinal))?.Message;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Coordination.Testing;
 
@@ -20,7 +21,7 @@ internal sealed class Recorder<T> : IObserver<T>, IDisposable
         return await _values.Reader.ReadAsync(timeout.Token);
     }
 
-    public async Task<T> UntilAsync(Func<T, bool> condition)
+    public async Task<T> UntilAsync(Func<T, bool> condition, [CallerArgumentExpression(nameof(condition))] string expression = "")
     {
         var seen = new List<T>();
         while (true)
@@ -34,7 +35,7 @@ internal sealed class Recorder<T> : IObserver<T>, IDisposable
             }
             catch (OperationCanceledException e)
             {
-                throw new TimeoutException("The expected value did not arrive. Received: " + string.Join(", ", seen), e);
+                throw new TimeoutException($"No value satisfied {expression}. Received: " + string.Join(", ", seen), e);
             }
         }
     }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Testing;
 
@@ -15,17 +16,26 @@ public abstract class RecipeFixture : IAsyncDisposable
     public abstract ValueTask DisposeAsync();
 
     /// <summary>Polls until a condition holds. <paramref name="what"/> describes the condition in the failure message.</summary>
-    public static Task UntilAsync(Func<Task<bool>> condition, string what) =>
-        Eventually.HoldsAsync(condition, () => $"expected that {what}.");
+    public static Task UntilAsync(
+        Func<Task<bool>> condition, string what, [CallerArgumentExpression(nameof(condition))] string expression = "") =>
+        Eventually.HoldsAsync(condition, () => $"expected that {what}.", expression);
 
-    /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, string)"/>
-    public static Task UntilAsync(Func<bool> condition, string what) => UntilAsync(() => Task.FromResult(condition()), what);
+    /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, string, string)"/>
+    public static Task UntilAsync(Func<bool> condition, string what, [CallerArgumentExpression(nameof(condition))] string expression = "") =>
+        UntilAsync(() => Task.FromResult(condition()), what, expression);
 
-    public static async Task UntilCancelledAsync(CancellationToken token)
+    public static async Task UntilCancelledAsync(CancellationToken token, [CallerArgumentExpression(nameof(token))] string expression = "")
     {
         var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration registration = token.Register(cancelled.SetResult);
-        await cancelled.Task.WaitAsync(Hang.Limit, CancellationToken.None);
+        try
+        {
+            await cancelled.Task.WaitAsync(Hang.Limit, CancellationToken.None);
+        }
+        catch (TimeoutException e)
+        {
+            throw new TimeoutException($"Timed out after {Hang.Limit}: expected that {expression} is canceled.", e);
+        }
     }
 
     /// <summary>Returns the names of a znode's children, or an empty list if the znode does not exist.</summary>
@@ -42,8 +52,17 @@ public abstract class RecipeFixture : IAsyncDisposable
         }
     }
 
-    public static Task UntilChildrenAsync(ICoordinationClient client, string path, int count) =>
-        UntilAsync(async () => (await ChildrenAsync(client, path)).Count == count, $"{path} has {count} children");
+    public static Task UntilChildrenAsync(ICoordinationClient client, string path, int count)
+    {
+        int found = 0;
+        return Eventually.HoldsAsync(HasCountAsync, () => $"expected that {path} has {count} children, but it has {found}.");
+
+        async Task<bool> HasCountAsync()
+        {
+            found = (await ChildrenAsync(client, path)).Count;
+            return found == count;
+        }
+    }
 }
 
 /// <summary>A fixture with an in-memory tree instead of a server.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Coordination.Client;
 using Coordination.Testing;
@@ -35,12 +36,14 @@ internal sealed class JobApplication : IAsyncDisposable
     /// <summary>The number of started attempts that the test has not yet dequeued.</summary>
     public int Waiting => _attempts.Reader.Count;
 
-    public static async Task<ScheduledJobStatus> UntilAsync(ICoordinationClient client, Func<ScheduledJobStatus, bool> condition)
+    public static async Task<ScheduledJobStatus> UntilAsync(
+        ICoordinationClient client, Func<ScheduledJobStatus, bool> condition, [CallerArgumentExpression(nameof(condition))] string expression = "")
     {
         ScheduledJobStatus? job = null;
         await Eventually.HoldsAsync(
             async () => (job = await new ScheduledJobManager(client).GetAsync(Name)) is not null && condition(job),
-            () => $"{job} {string.Join('\n', job?.Runs ?? [])}");
+            () => $"{job} {string.Join('\n', job?.Runs ?? [])}",
+            expression);
         return job!;
     }
 
@@ -84,7 +87,7 @@ internal sealed class JobApplication : IAsyncDisposable
     }
 
     public Task UntilLoggedAsync(string text) =>
-        Eventually.HoldsAsync(() => Log.Text().Contains(text, StringComparison.Ordinal), Log.Text);
+        Eventually.HoldsAsync(() => Log.Text().Contains(text, StringComparison.Ordinal), () => $"the log lacks '{text}':\n{Log.Text()}");
 
     public async ValueTask DisposeAsync()
     {
