@@ -32,7 +32,8 @@ public static class Eventually
                 throw new TimeoutException($"Timed out after {timeout}: {describe()}\nCondition: {expression}");
             }
 
-            await Task.Delay(interval, cancellationToken);
+            // With jitter, continue as early as possible, so that a paused thread has no time to catch up.
+            await Task.Delay(Jitter.IsOn ? interval / FirstInterval : interval, cancellationToken);
         }
     }
 

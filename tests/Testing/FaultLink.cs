@@ -144,6 +144,8 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         TimeSpan delay = direction == FrameDirection.ToServer ? proxy.DelayToServer : proxy.DelayToClient;
         if (delay > TimeSpan.Zero)
             await Task.Delay(delay, _cut.Token);
+        if (direction == FrameDirection.ToClient)
+            Jitter.PauseReply();
         await gate.PassAsync(_cut.Token);
         while (!bytes.IsEmpty)
             bytes = bytes[await to.SendAsync(bytes, _cut.Token)..];

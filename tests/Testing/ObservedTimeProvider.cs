@@ -55,6 +55,15 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
     }
 
     /// <inheritdoc/>
+    public override long GetTimestamp()
+    {
+        // The I/O threads of clients and servers run no tasks, but they read their clock before they handle replies and events.
+        if (!Thread.CurrentThread.IsThreadPoolThread)
+            Jitter.Pause();
+        return base.GetTimestamp();
+    }
+
+    /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var timer = new ObservedTimer(this, base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
