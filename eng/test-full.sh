@@ -10,7 +10,7 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-parts=(fast swedish dotnet10 dotnet11 site simulator kazoo kazoo-ensemble)
+parts=(fast jitter swedish dotnet10 dotnet11 site simulator kazoo kazoo-ensemble)
 mapfile -t -O ${#parts[@]} parts < <(printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
 parts+=(Kubernetes)
 
@@ -43,7 +43,7 @@ declare -A prepared=()
 # needs_of PART: prints what the part needs, as the names of prepare_ functions. Each part builds its own test project.
 needs_of() {
     case $1 in
-        fast | swedish | site | simulator | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
+        fast | jitter | swedish | site | simulator | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
         dotnet10 | dotnet11 | kazoo | kazoo-ensemble) echo peers ;;
         Architecture.Slow.Tests) echo solution ;;
         Browser | Compatibility.Tests | Frameworks.Tests | Fuzz.Tests | Proof.Tests) echo peers server ;;
@@ -133,6 +133,8 @@ run_tool_tests() {
 run_part() {
     case $1 in
         fast) run_tests ;;
+        # A delayed test mostly sleeps, so more of them can run at once.
+        jitter) COORDINATION_JITTER=1 run_tests --max-threads 8 ;;
         swedish) run_in_swedish ;;
         dotnet10 | dotnet11) run_on_runtime "${1#dotnet}.0.0" ;;
         site) eng/build-site.sh ;;

@@ -4,7 +4,7 @@ namespace Coordination.Testing;
 
 /// <summary>
 /// Writes a test's statistics to the test output. If <see cref="Variable"/> names a file, also appends them to that file for
-/// <c>eng/prove.sh</c>.
+/// <c>eng/test-full.sh</c>.
 /// </summary>
 public static class TestReport
 {

@@ -4,7 +4,7 @@ namespace Coordination.Testing;
 
 /// <summary>
 /// Selects how much work long-running tests do. The variable <c>COORDINATION_PROOF</c> is <c>quick</c> (the default),
-/// <c>middle</c> (<c>eng/test-full.sh</c>) or <c>full</c> (<c>eng/prove.sh</c>).
+/// <c>middle</c> (<c>eng/test-full.sh</c>) or <c>full</c> (<c>COORDINATION_PROOF=full eng/test-full.sh</c>).
 /// </summary>
 public static class TestScale
 {
