@@ -67,6 +67,7 @@ internal static class ScenarioCatalog
         SessionScenarios.WrongSessionPasswords,
         SessionScenarios.RepeatedReconnects,
         SessionScenarios.BehindSyncs,
+        SessionScenarios.DemotedFollower,
         MemberScenarios.LeaderLeaves,
         MemberScenarios.RemovedWhileAway,
         MemberScenarios.AllReplaced,

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Coordination.Simulation.Clients;
 using Coordination.Simulation.Ensemble;
 
@@ -123,6 +124,43 @@ internal static class SessionScenarios
             Workload = plan.Workload with { Depth = 3 },
         },
         CoverageProbes = ["session-upgraded", "session-reattached"],
+    };
+
+    /// <summary>
+    /// Fails if a local session continues through an observer master while the leader can still read its older writes. The leader does not
+    /// see that the member has reconnected, so it keeps the member's old connection open.
+    /// </summary>
+    public static readonly Scenario DemotedFollower = new("A follower becomes an observer while its writes are delayed", static context =>
+    {
+        context.Cast(0, 2, 1, OperationKind.SetData);
+        context.Cast(2, 6, 2, OperationKind.SetData, OperationKind.Create);
+        context.Begin();
+        for (int i = 0; i < 4; i++)
+        {
+            context.MakeLead(3);
+            context.Commit(20);
+            PeerWire wire = context.Cluster.Network.Wires.Last(static wire => wire.AtLearner is { Server.Sid: 2, HasEnded: false });
+            context.Cluster.Network.PauseReading(wire.AtLeader, context.Cluster.Plan.Tick * 1000L * 12);
+            context.Pass(1);
+            context.AskForMembers([(2, QuorumRole.Observer)], []);
+            context.Until("the follower is an observer", () => context.Cluster.Rules.Members.Present.RoleOf(2) == QuorumRole.Observer);
+            context.AskForNothing();
+            context.Pass(15);
+            context.ChangeMembers(joining: 2);
+        }
+    })
+    {
+        Adapt = static plan => plan with
+        {
+            Voters = 4,
+            Clients = 8,
+            SyncLimit = 20,
+            ThinkTime = 10_000,
+            LocalSessions = true,
+            ObserverMasters = true,
+            Reconfigures = true,
+        },
+        CoverageProbes = ["SessionExpired"],
     };
 
     private static void HangDisks(ScenarioContext context, int ticks)

@@ -18,6 +18,9 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     /// </summary>
     private readonly HashSet<long> _uncertain = [];
 
+    /// <summary>The sessions whose writes were in flight when this member lost its connection, until it serves again.</summary>
+    private readonly HashSet<long> _abandonedWriters = [];
+
     public bool IsEnabled => table is not null;
 
     public IReadOnlyCollection<Session> All => table?.All ?? [];
@@ -106,20 +109,15 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     }
 
     /// <summary>
-    /// Expires the local sessions that had writes in flight when the observer master was lost. Those writes can still reach the leader
-    /// after newer ones, and the leader cannot detect a stale write for a session that it does not know.
+    /// Records the sessions that had writes in flight when this member lost its connection. If that connection or the next one leads to an
+    /// observer master, the leader does not see one replace the other. The writes can then reach it after newer ones, and it cannot detect
+    /// a stale write for a session that it does not know. So such sessions expire.
     /// </summary>
     public void WritesAbandoned(long[] writers)
     {
-        foreach (long id in writers)
-        {
-            if (!HadObserverMaster || !TryGet(id, out Session? session))
-                continue;
-            if (session.IsUpgrading)
-                _uncertain.Add(id);
-            Expire(session, "the observer master was lost while a write was in flight");
-        }
-
+        _abandonedWriters.UnionWith(writers);
+        if (HadObserverMaster)
+            ExpireAbandonedWriters();
         HadObserverMaster = false;
     }
 
@@ -148,9 +146,24 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
 
     public void Suspend() => table?.Suspend();
 
-    public void Resume(HashSet<long> upgrading)
+    public void Resume(HashSet<long> upgrading, bool hasObserverMaster)
     {
+        if (hasObserverMaster)
+            ExpireAbandonedWriters();
+        _abandonedWriters.Clear();
         _uncertain.Clear();
         table?.Resume(context.Now, upgrading.Contains);
+    }
+
+    private void ExpireAbandonedWriters()
+    {
+        foreach (long id in _abandonedWriters)
+        {
+            if (!TryGet(id, out Session? session))
+                continue;
+            if (session.IsUpgrading)
+                _uncertain.Add(id);
+            Expire(session, "this member changed to or from an observer master while a write was in flight");
+        }
     }
 }

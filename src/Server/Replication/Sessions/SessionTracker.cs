@@ -180,7 +180,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
                 _touched.Add(global);
         }
 
-        Local.Resume(upgrading);
+        Local.Resume(upgrading, hasObserverMaster: serving.Status.Master is not null);
     }
 
     /// <summary>Discards the session activity and ownership that were recorded under the previous leader.</summary>
