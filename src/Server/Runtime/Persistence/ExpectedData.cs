@@ -99,7 +99,8 @@ internal static class ExpectedData
         {
             return $"{missing}. This member does not vote until it has synchronized with a leader. Its zoo.cfg is outdated, so the file "
                 + $"'{permission}' has no effect. If the quorum needs its vote, first give it a zoo.cfg with the current members, and then see "
-                + "'Replace a member that lost its data' in docs/server/ensembles.md";
+                + "'Replace a member that lost its data' in docs/server/ensembles.md. To begin a new, empty ensemble after the other voters have "
+                + "stopped for good, create that file again, together with 'lead-alone', and restart";
         }
 
         if (isOnlyVoter)

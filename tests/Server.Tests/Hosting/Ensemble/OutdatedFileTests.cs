@@ -1,4 +1,5 @@
 using Coordination.Server.Configuration;
+using Coordination.Server.Tests.Runtime.Backup;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
@@ -88,6 +89,23 @@ public sealed class OutdatedFileTests : IAsyncDisposable
 
         Assert.Contains("first give it a zoo.cfg with the current members", _hosts.LogOf(1), StringComparison.Ordinal);
         Assert.False(File.Exists(_hosts.PathOf(1, "data/initialize")));
+    }
+
+    [Fact]
+    public async Task An_empty_member_with_an_outdated_folder_names_both_files_that_begin_a_new_ensemble()
+    {
+        await ApplyAsync(Change.Grown);
+        await _hosts.KillAsync(1, 2, 3);
+        Apply(Slip.ZooCfg | Slip.Initialize | Slip.LostData);
+        await _hosts.StartAsync(1);
+        Assert.Contains("create that file again, together with 'lead-alone'", _hosts.LogOf(1), StringComparison.Ordinal);
+
+        await _hosts.KillAsync(1);
+        _hosts.Touch(1, "data/initialize");
+        _hosts.Touch(1, Permission);
+        await _hosts.StartAsync(1);
+
+        Assert.True(await _hosts.CanLeadAloneAsync(1));
     }
 
     [Fact]
