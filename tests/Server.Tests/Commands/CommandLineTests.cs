@@ -2,7 +2,7 @@ using System.CommandLine;
 using Coordination.Server.Commands;
 using Coordination.Server.Diagnostics;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Commands;
 
 public sealed class CommandLineTests
 {

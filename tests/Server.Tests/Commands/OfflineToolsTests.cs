@@ -4,7 +4,7 @@ using Coordination.Server.Commands;
 using Coordination.Server.Tests.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Commands;
 
 public sealed class OfflineToolsTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Coordination.Server.Configuration;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Configuration;
 
 /// <summary>
 /// A starting server may find a member list in its data that differs from the configured list. Tests when the server needs a quorum of both

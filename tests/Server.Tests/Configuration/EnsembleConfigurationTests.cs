@@ -4,10 +4,9 @@ using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Hosting;
 using Coordination.Server.Storage;
-using Coordination.Server.Tests.Configuration;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Configuration;
 
 public sealed class EnsembleConfigurationTests : IDisposable
 {

@@ -1,9 +1,8 @@
 using System.Collections;
 using Coordination.Server.Configuration;
-using Coordination.Server.Tests.Configuration;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Configuration;
 
 public sealed class EnsembleKeysTests
 {

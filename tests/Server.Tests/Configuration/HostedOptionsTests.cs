@@ -5,7 +5,7 @@ using Coordination.Server.Storage;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Configuration;
 
 /// <summary>Tests options that come from <c>IConfiguration</c> or from code instead of <c>zoo.cfg</c>.</summary>
 public sealed class HostedOptionsTests : IDisposable

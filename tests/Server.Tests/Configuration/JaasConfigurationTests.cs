@@ -1,6 +1,6 @@
 using Coordination.Server.Configuration;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Configuration;
 
 public sealed class JaasConfigurationTests
 {

@@ -2,7 +2,7 @@ using System.Security.Authentication;
 using Coordination.Server.Configuration;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Configuration;
 
 public sealed class QuorumSecuritySettingsTests : IDisposable
 {

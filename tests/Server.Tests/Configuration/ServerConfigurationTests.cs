@@ -3,7 +3,7 @@ using System.Net;
 using Coordination.Server.Configuration;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Configuration;
 
 public sealed class ServerConfigurationTests : IDisposable
 {

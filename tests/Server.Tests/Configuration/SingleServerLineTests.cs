@@ -5,7 +5,7 @@ using Coordination.Server.Network;
 using Coordination.Server.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Configuration;
 
 /// <summary>A <c>zoo.cfg</c> with only one server line starts a standalone server, which uses that line's client address.</summary>
 public sealed class SingleServerLineTests : IDisposable

@@ -1,10 +1,11 @@
 using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Diagnostics;
 
 public sealed class ActivityLogTests : IDisposable
 {

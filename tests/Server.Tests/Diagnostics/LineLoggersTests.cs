@@ -3,7 +3,7 @@ using Coordination.Server.Diagnostics;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Diagnostics;
 
 public sealed class LineLoggersTests
 {

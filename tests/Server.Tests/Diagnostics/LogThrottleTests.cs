@@ -2,7 +2,7 @@ using Coordination.Server.Diagnostics;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Diagnostics;
 
 public sealed class LogThrottleTests
 {

@@ -1,9 +1,11 @@
 using Coordination.Protocol;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Diagnostics;
 
 /// <summary>Each fsync advances a manual clock, which gives every write a known latency.</summary>
 public sealed class SlowRequestLogTests : IDisposable

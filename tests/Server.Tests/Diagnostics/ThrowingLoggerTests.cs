@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Server.Hosting;
-using Coordination.Server.Tests.Security;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Diagnostics;
 
 public sealed class ThrowingLoggerTests : IDisposable
 {

@@ -5,10 +5,11 @@ using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
 using Coordination.Server.Runtime;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Embedded;
 
 public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposable
 {

@@ -4,10 +4,11 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Embedded;
 
 /// <summary>Faults injected into an embedded link affect only that link, and only on request.</summary>
 public sealed class EmbeddedLinkTests

@@ -2,12 +2,13 @@ using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Embedded;
 using Coordination.Server.Hosting;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Embedded;
 
 public sealed class EmbeddedServerTests
 {

@@ -1,10 +1,11 @@
 using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Embedded;
 
 public sealed class ManualTimeEnsembleTests(ITestOutputHelper output) : IDisposable
 {

@@ -1,9 +1,9 @@
 using System.Text;
 using Coordination.Protocol;
-using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Network.Tls;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>Puts a recognizable string into every secret that the server accepts, and searches the log and command output for it.</summary>
 public sealed class CanaryTests

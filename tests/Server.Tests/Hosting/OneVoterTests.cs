@@ -1,5 +1,5 @@
 using Coordination.Protocol;
-using Coordination.Server.Tests.PeerChecks;
+using Coordination.Server.Tests.Network.PeerChecks;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;

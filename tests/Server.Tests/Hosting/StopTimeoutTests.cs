@@ -1,4 +1,4 @@
-using Coordination.Server.Tests.Hosting.Traffic;
+using Coordination.Server.Tests.Runtime.Clients;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Operations;
 
 /// <summary>
 /// Tests every combination of operation, permission and scheme. <see cref="Table"/> lists the permission that each operation needs and on

@@ -1,8 +1,8 @@
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting;
-using Coordination.Server.Tests.Monitoring;
 using Coordination.Server.Tests.Replication.Ensemble;
 using Coordination.Server.Tree;
 using Coordination.Testing;

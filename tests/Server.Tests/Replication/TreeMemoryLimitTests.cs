@@ -5,7 +5,6 @@ using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Peers;
-using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Server.Tree;
 using Coordination.Testing;

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime;
 
 /// <summary>These tests count and force garbage collections, so they run alone.</summary>
 [Collection(nameof(NonParallel))]

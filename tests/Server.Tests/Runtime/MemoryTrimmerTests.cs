@@ -3,7 +3,7 @@ using Coordination.Server.Runtime;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime;
 
 /// <summary>These tests run alone, because a garbage collection caused by another test would hide a broken trimmer.</summary>
 [Collection(nameof(NonParallel))]

@@ -1,6 +1,6 @@
 using Coordination.Server.Runtime;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime;
 
 /// <summary>
 /// A tick (the timer that expires sessions) that runs late means that the process was paused. The server then reads its sockets for a grace

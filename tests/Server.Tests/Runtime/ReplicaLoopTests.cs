@@ -1,8 +1,8 @@
-using Coordination.Server.Tests.Hosting.Traffic;
+using Coordination.Server.Tests.Runtime.Clients;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime;
 
 public sealed class ReplicaLoopTests
 {

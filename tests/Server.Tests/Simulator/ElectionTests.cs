@@ -1,6 +1,7 @@
+using Coordination.Simulation;
 using Coordination.Simulation.Scenarios;
 
-namespace Coordination.Simulation.Tests;
+namespace Coordination.Server.Tests.Simulator;
 
 /// <summary>A sample of the election scenarios. The slow suite runs all of them.</summary>
 public sealed class ElectionTests

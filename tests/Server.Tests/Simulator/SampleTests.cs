@@ -1,6 +1,7 @@
+using Coordination.Simulation;
 using Coordination.Testing;
 
-namespace Coordination.Simulation.Tests;
+namespace Coordination.Server.Tests.Simulator;
 
 /// <summary>A few seeded runs of the simulator. The slow suite runs many more.</summary>
 public sealed class SampleTests

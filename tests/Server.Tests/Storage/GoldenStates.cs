@@ -5,6 +5,7 @@ using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Storage.Disk;
 using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Storage;

@@ -1,6 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Storage.Disk;
 
 namespace Coordination.Server.Tests.Storage;
 

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Storage;
-using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;

@@ -1,9 +1,10 @@
 using System.Threading.Channels;
 using Coordination.Server.Network;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Threading;
 
 public sealed class LoopRunnerTests
 {

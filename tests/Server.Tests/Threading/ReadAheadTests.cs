@@ -6,7 +6,7 @@ using Coordination.Server.Tests.Storage;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Threading;
 
 public sealed class ReadAheadTests
 {

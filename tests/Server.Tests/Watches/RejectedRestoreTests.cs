@@ -4,7 +4,7 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
-using Coordination.Server.Tests.Hosting.Traffic;
+using Coordination.Server.Tests.Runtime.Clients;
 using Coordination.Server.Watches;
 using Coordination.Testing;
 

@@ -2,9 +2,11 @@ using System.Net.Sockets;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Admin.FourLetter;
 
 /// <summary>
 /// Disk checks neither block the event loop nor use the thread pool. These tests run alone because one exhausts the pool.

@@ -2,9 +2,10 @@ using System.Diagnostics;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Runtime.Clients;
+using Coordination.Server.Tests.Runtime.Clients;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Admin.FourLetter;
 
 public sealed class DumpTests
 {

@@ -3,9 +3,10 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Admin.FourLetter;
 
 public sealed partial class FourLetterCommandTests : IDisposable
 {

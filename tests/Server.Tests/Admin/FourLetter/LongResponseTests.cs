@@ -1,9 +1,10 @@
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Replication;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Admin.FourLetter;
 
 /// <summary>A four-letter response of many megabytes is complete and does not block other clients.</summary>
 public sealed class LongResponseTests : IDisposable

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Monitoring;
+namespace Coordination.Server.Tests.Admin.Http;
 
 public sealed class AdminBackupTests : IDisposable
 {

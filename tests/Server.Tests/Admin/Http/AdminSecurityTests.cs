@@ -5,7 +5,7 @@ using Coordination.Server.Admin;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Monitoring;
+namespace Coordination.Server.Tests.Admin.Http;
 
 public sealed class AdminSecurityTests : IDisposable
 {

@@ -7,9 +7,10 @@ using Coordination.Server.Admin;
 using Coordination.Server.Configuration;
 using Coordination.Server.Storage;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Monitoring;
+namespace Coordination.Server.Tests.Admin.Http;
 
 public sealed class AdminServerTests : IDisposable
 {

@@ -6,7 +6,7 @@ using Coordination.Server.Hosting;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Monitoring;
+namespace Coordination.Server.Tests.Admin.Http;
 
 internal static class HttpProbe
 {

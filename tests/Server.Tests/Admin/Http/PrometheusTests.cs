@@ -4,9 +4,10 @@ using Coordination.Protocol;
 using Coordination.Server.Replication;
 using Coordination.Server.Statistics;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Monitoring;
+namespace Coordination.Server.Tests.Admin.Http;
 
 public sealed class PrometheusTests : IDisposable
 {

@@ -4,10 +4,12 @@ using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Hosting;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Admin.Status;
 
 /// <summary>The meter publishes the instruments listed in docs/reference/metrics.md, and their values follow client activity.</summary>
 public sealed partial class MeterTests : IDisposable

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Integrity;
 
 /// <summary>A member with foreign, outdated or diverged data harms no other member, and no member silently discards committed transactions.</summary>
 public sealed class IntegrityScriptTests

@@ -1,10 +1,10 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Election;
-using Coordination.Server.Tests.Consensus.Election;
 using Coordination.Server.Tests.Consensus.Cluster;
+using Coordination.Server.Tests.Consensus.Election;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Integrity;
 
 /// <summary>
 /// An Apache server can be elected although it lacks committed entries (ZOOKEEPER-4643, 4646). A member that has those entries waits for a

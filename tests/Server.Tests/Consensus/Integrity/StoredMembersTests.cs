@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Integrity;
 
 /// <summary>
 /// Tests restarts with a changed member list. Servers 1 to 3 form the original ensemble, and the simulation checks that a quorum of those

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Leading;
 
 /// <summary>
 /// A member with a nearly full disk is suspended: it stops replicating, but reconnects if it suspects that the quorum needs it. If the

@@ -2,7 +2,7 @@ using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Leading;
 
 public sealed class JointMatchIndexTests
 {

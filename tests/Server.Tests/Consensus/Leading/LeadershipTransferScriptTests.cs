@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Leading;
 
 /// <summary>
 /// To transfer leadership, the leader first proposes an empty entry to check that the successor responds. The leader keeps accepting writes

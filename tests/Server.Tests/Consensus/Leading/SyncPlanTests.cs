@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus.Leading;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Leading;
 
 public sealed class SyncPlanTests
 {

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Liveness;
 
 /// <summary>An election winner that cannot lead yields to another member, unless no other member has all committed transactions.</summary>
 public sealed class FailedWinnerTests

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Liveness;
 
 /// <summary>
 /// Heartbeats detect a dead member quickly. A member that is only slow, or that sends no heartbeats, is not considered dead.

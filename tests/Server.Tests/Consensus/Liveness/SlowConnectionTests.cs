@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Liveness;
 
 public sealed class SlowConnectionTests
 {

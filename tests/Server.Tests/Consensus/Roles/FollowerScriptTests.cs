@@ -3,7 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Roles;
 
 /// <summary>Tests a learner's packets and the order of its disk writes against sequences recorded from Apache servers.</summary>
 public sealed class FollowerScriptTests

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Tests.Consensus.Cluster;
 
-namespace Coordination.Server.Tests.Consensus;
+namespace Coordination.Server.Tests.Consensus.Roles;
 
 /// <summary>Server 1 is suspended for a nearly full disk, and server 2 is its leader.</summary>
 public sealed class SuspendedMemberTests

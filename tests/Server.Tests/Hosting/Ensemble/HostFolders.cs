@@ -7,6 +7,7 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
 using Coordination.Server.Tests.Releases;
+using Coordination.Server.Tests.Runtime.Backup;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;

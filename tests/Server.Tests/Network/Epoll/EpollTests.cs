@@ -2,7 +2,7 @@ using Coordination.Server.Network;
 using Coordination.Testing;
 using Microsoft.Win32.SafeHandles;
 
-namespace Coordination.Server.Tests.Network;
+namespace Coordination.Server.Tests.Network.Epoll;
 
 public sealed class EpollTests : IDisposable
 {
@@ -21,7 +21,7 @@ public sealed class EpollTests : IDisposable
         LinuxOnly.Require();
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            Epoll epoll = new();
+            Server.Network.Epoll epoll = new();
             int number = epoll.WakeKey;
             epoll.Dispose();
 

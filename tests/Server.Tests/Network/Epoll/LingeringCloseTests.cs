@@ -3,8 +3,9 @@ using System.Net.Sockets;
 using Coordination.Server.Network;
 using Coordination.Server.Threading;
 using Coordination.Testing;
+using static Coordination.Server.Network.Epoll;
 
-namespace Coordination.Server.Tests.Network;
+namespace Coordination.Server.Tests.Network.Epoll;
 
 public sealed class LingeringCloseTests : IDisposable
 {
@@ -86,7 +87,7 @@ public sealed class LingeringCloseTests : IDisposable
         Assert.True(descriptor >= 0);
         _thread.Run(() =>
         {
-            Assert.True(_thread.Epoll.TryWatch(descriptor, Epoll.In | Epoll.Out | Epoll.Broken | Epoll.EdgeTriggered, descriptor));
+            Assert.True(_thread.Epoll.TryWatch(descriptor, In | Out | Broken | EdgeTriggered, descriptor));
             Assert.Equal(3, TcpSocket.Send(descriptor, "end"u8));
             part(descriptor);
         });

@@ -6,7 +6,7 @@ using Coordination.Protocol;
 using Coordination.Server.Network;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Network;
+namespace Coordination.Server.Tests.Network.Epoll;
 
 /// <summary>How much a TLS connection reads at once. The test takes the place of the polling thread.</summary>
 public sealed class PolledTlsConnectionTests : IDisposable

@@ -1,6 +1,6 @@
 using Coordination.Server.Network;
 
-namespace Coordination.Server.Tests.Network;
+namespace Coordination.Server.Tests.Network.Epoll;
 
 public sealed class SpinPolicyTests
 {

@@ -4,7 +4,7 @@ using Coordination.Server.Network;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Network;
+namespace Coordination.Server.Tests.Network.Epoll;
 
 public sealed class TakeOverTests
 {

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.PeerChecks;
+namespace Coordination.Server.Tests.Network.PeerChecks;
 
 /// <summary>Up to three in-process members on a manual clock. Their timeouts are so long that advancing it only drives the peer check.</summary>
 internal sealed class CheckedEnsemble : IAsyncDisposable

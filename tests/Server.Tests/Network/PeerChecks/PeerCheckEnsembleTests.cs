@@ -1,11 +1,11 @@
 using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Admin;
-using Coordination.Server.Tests.Security;
+using Coordination.Server.Tests.Network.Security;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Tests.PeerChecks;
+namespace Coordination.Server.Tests.Network.PeerChecks;
 
 public sealed class PeerCheckEnsembleTests
 {

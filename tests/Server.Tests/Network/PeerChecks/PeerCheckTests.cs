@@ -9,7 +9,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.PeerChecks;
+namespace Coordination.Server.Tests.Network.PeerChecks;
 
 public sealed class PeerCheckTests
 {

@@ -8,7 +8,7 @@ using Coordination.Server.Network;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Security;
 
 /// <summary>
 /// Runs the security handshake between a learner (server 1) and a leader (server 2) over loopback, with unresolvable host names.

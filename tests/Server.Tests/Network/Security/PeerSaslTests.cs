@@ -3,7 +3,7 @@ using System.Text;
 using Coordination.Server.Network;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Security;
 
 public sealed class PeerSaslTests : IDisposable
 {

@@ -6,10 +6,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
 using Coordination.Server.Network;
+using Coordination.Server.Tests.Network.Tls;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Security;
 
 public sealed class PeerTlsTests : IDisposable
 {

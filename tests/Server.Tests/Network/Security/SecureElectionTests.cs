@@ -3,7 +3,7 @@ using Coordination.Server.Network.Ensemble;
 using Coordination.Server.Tests.Network.Ensemble;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Security;
 
 public sealed class SecureElectionTests : IDisposable
 {

@@ -5,7 +5,7 @@ using Coordination.Protocol;
 using Coordination.Server.Network;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Network;
+namespace Coordination.Server.Tests.Network.Streams;
 
 public sealed class StreamTransportTests : IAsyncDisposable
 {

@@ -7,7 +7,7 @@ using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 public sealed class CertificateFileTests : IDisposable
 {

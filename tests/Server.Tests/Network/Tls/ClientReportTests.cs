@@ -3,12 +3,12 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Network;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting;
-using Coordination.Server.Tests.Monitoring;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 public sealed class ClientReportTests : IAsyncLifetime
 {

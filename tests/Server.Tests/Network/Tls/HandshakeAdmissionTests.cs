@@ -5,7 +5,7 @@ using Coordination.Server.Network;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 public sealed class HandshakeAdmissionTests
 {

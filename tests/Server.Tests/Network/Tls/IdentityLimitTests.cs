@@ -2,10 +2,9 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
-using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 public sealed class IdentityLimitTests
 {

@@ -2,7 +2,7 @@ using System.Collections;
 using Coordination.Server.Configuration;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 /// <summary>If revocation checks are configured, the server performs them or refuses to start. It never ignores the setting.</summary>
 public sealed class RevocationTests

@@ -5,11 +5,12 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting;
-using Coordination.Server.Tests.Monitoring;
+using Coordination.Server.Tests.Runtime.Backup;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 public sealed class RevokedKeyTests : IAsyncLifetime
 {

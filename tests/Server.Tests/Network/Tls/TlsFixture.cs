@@ -7,7 +7,7 @@ using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 internal sealed class TlsFixture : IAsyncDisposable
 {

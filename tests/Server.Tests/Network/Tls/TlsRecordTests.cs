@@ -9,7 +9,7 @@ using Coordination.Server.Network;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 /// <summary>How the transports treat TLS records, whatever TCP segments they arrive in.</summary>
 public sealed class TlsRecordTests : IAsyncDisposable

@@ -5,9 +5,10 @@ using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Network.Tls;
 
 public sealed class PollingTlsTests() : TlsTests(polls: true);
 

@@ -2,9 +2,10 @@ using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Hosting;
 using Coordination.Server.Runtime.Backup;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Backup;
 
 internal static class BackupDriver
 {

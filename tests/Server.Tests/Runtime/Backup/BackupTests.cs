@@ -5,10 +5,12 @@ using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Sessions;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Backup;
 
 public sealed class BackupTests : IDisposable
 {

@@ -1,7 +1,7 @@
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Backup;
+namespace Coordination.Server.Tests.Runtime.Backup;
 
 /// <summary>Tests time-based retention on a server that writes once a second and takes a snapshot every five seconds.</summary>
 public sealed class HistoryRetentionTests

@@ -7,7 +7,7 @@ using Coordination.Server.Storage;
 using Coordination.Server.Tree;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Backup;
+namespace Coordination.Server.Tests.Runtime.Backup;
 
 /// <summary>
 /// Cuts the power at each disk operation of a restore. The server must then start with either all old data or all new data.

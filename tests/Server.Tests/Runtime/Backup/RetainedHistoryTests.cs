@@ -4,7 +4,7 @@ using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Backup;
+namespace Coordination.Server.Tests.Runtime.Backup;
 
 public sealed class RetainedHistoryTests
 {

@@ -9,7 +9,7 @@ using Coordination.Server.Tests.Storage;
 using Coordination.Server.Tree;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Backup;
+namespace Coordination.Server.Tests.Runtime.Backup;
 
 /// <summary>Writes a history to a simulated disk. Transaction N creates <c>/N</c>, N seconds after <see cref="Start"/>.</summary>
 internal sealed class TestHistory : IDisposable

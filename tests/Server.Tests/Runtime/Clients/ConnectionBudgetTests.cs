@@ -4,7 +4,7 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Sessions;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 public sealed class ConnectionBudgetTests
 {

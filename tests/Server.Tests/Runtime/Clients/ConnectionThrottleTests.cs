@@ -1,8 +1,9 @@
 using Coordination.Protocol;
 using Coordination.Server.Runtime.Clients;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 public sealed class ConnectionThrottleTests : IDisposable
 {

@@ -1,9 +1,10 @@
 using Coordination.Protocol;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 public sealed class IterationBudgetTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 /// <summary>
 /// The server checks how much output its clients have left unread only between event loop iterations, so each iteration must produce a

@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 public sealed class LargeRequestTests
 {

@@ -11,7 +11,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 /// <summary>
 /// Runs a standalone server's event loop with a real disk and no sockets. The test controls the clock, but the event loop is not told so

@@ -2,7 +2,7 @@ using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Network;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 /// <summary>A connection without a socket. The test controls what arrives and how much the peer reads.</summary>
 internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> readable, Action<ScriptedConnection> writable, byte host = 1)

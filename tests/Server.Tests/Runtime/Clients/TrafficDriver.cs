@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 /// <summary>Runs a server's loop iterations manually, without threads, sockets, a disk or a clock.</summary>
 internal sealed class TrafficDriver : IDisposable

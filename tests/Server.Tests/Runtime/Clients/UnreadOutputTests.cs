@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Clients;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Traffic;
+namespace Coordination.Server.Tests.Runtime.Clients;
 
 /// <summary>Unread output is limited in size and time. A client that keeps reading is not disconnected.</summary>
 public sealed class UnreadOutputTests

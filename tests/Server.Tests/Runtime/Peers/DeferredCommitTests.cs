@@ -1,10 +1,11 @@
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Replication;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 /// <summary>
 /// A follower defers reading COMMIT packets while none of its clients waits for them. The clock is frozen, so the deferral lasts as long as

@@ -1,8 +1,9 @@
 using Coordination.Protocol;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 /// <summary>
 /// By default a member fsyncs on its loop thread, so a hanging fsync at first blocks the thread that reads all of its sockets.

@@ -3,9 +3,10 @@ using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Runtime.Peers;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 /// <summary>An Apache server lets a client add any number of auth identities, and forwards all of them with each request.</summary>
 public sealed class ManyIdentitiesTests

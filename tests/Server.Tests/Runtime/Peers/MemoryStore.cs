@@ -6,7 +6,7 @@ using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Storage;
 using Coordination.Server.Tree;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 /// <summary>An in-memory disk that survives restarts of its member.</summary>
 internal sealed class MemoryStore : ILogStore, IMemberStore

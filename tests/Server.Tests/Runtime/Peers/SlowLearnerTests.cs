@@ -2,9 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 public sealed class SlowLearnerTests
 {

@@ -5,7 +5,7 @@ using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 /// <summary>In-process members with real connections between learners and leader. Votes are delivered in memory.</summary>
 internal sealed class TestEnsemble : IAsyncDisposable

@@ -16,7 +16,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 
-namespace Coordination.Server.Tests.Hosting.Ensemble;
+namespace Coordination.Server.Tests.Runtime.Peers;
 
 /// <summary>An ensemble member with a real event loop, real sockets and an in-memory disk.</summary>
 internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore store) : IAsyncDisposable

@@ -5,11 +5,13 @@ using Coordination.Server.Operations;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Backup;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>
 /// When a client creates a znode to wait for a lock that another client holds, the server briefly delays logging the create, so that the

@@ -1,9 +1,10 @@
 using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>A full disk blocks only writes. Reads, watches and sessions continue, and writes resume automatically.</summary>
 public sealed class DiskFullTests : IDisposable

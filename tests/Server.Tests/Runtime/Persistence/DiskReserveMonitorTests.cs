@@ -5,7 +5,7 @@ using Coordination.Server.Storage;
 using Coordination.Server.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>The monitor must detect low free space in time even if its background check never runs.</summary>
 public sealed class DiskReserveMonitorTests

@@ -8,7 +8,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>Tests the ensemble secret, from which session passwords are derived, across restarts.</summary>
 public sealed class EnsembleSecretTests : IDisposable

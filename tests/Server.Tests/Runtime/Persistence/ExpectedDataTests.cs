@@ -1,8 +1,9 @@
 using Coordination.Protocol;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>
 /// If automatic creation of the data directory or database is disabled, a server that is given a wrong path must not treat that path as an

@@ -1,6 +1,6 @@
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>The physical disk, with hooks that make its operations fail or slow down.</summary>
 internal sealed class FailingDisk : IDisk

@@ -6,7 +6,7 @@ using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
 using Coordination.Server.Tests.Storage;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 public sealed class MemberStoreTests
 {

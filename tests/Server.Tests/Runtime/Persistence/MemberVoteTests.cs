@@ -8,7 +8,7 @@ using Coordination.Server.Tests.Consensus.Cluster;
 using Coordination.Server.Tests.Storage;
 using Coordination.Server.Tree;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 public sealed class MemberVoteTests
 {

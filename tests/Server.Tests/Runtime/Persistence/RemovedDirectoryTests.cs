@@ -3,10 +3,11 @@ using Coordination.Server.Commands;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>A deleted file still accepts writes and fsyncs through an open descriptor, but no later start can read it.</summary>
 public sealed class RemovedDirectoryTests : IDisposable

@@ -3,9 +3,10 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>Snapshots from before ZooKeeper 3.6 have no digest, so only the log can confirm the zxid in their file name.</summary>
 public sealed class RenamedSnapshotTests : IDisposable

@@ -9,7 +9,7 @@ using Coordination.Server.Storage;
 using Coordination.Server.Tests.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>A member has transactions 1 to 60 of epoch 3 in three logs of 20 each, and one snapshot besides the empty one.</summary>
 public sealed class SkippedDamageTests

@@ -2,10 +2,11 @@ using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 public sealed class SlowDiskTests : IDisposable
 {

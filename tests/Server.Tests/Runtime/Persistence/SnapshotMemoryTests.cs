@@ -6,13 +6,14 @@ using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Threading;
 using Coordination.Server.Tree;
 using Coordination.Server.Watches;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 public sealed class SnapshotMemoryTests
 {

@@ -4,12 +4,13 @@ using Coordination.Server.Diagnostics;
 using Coordination.Server.Runtime;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Replication.Ensemble;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 public sealed class SnapshotPipelineTests
 {

@@ -7,7 +7,7 @@ using Coordination.Server.Threading;
 using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 public sealed class SyncInPlaceTests
 {

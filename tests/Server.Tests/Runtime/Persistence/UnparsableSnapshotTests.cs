@@ -5,10 +5,12 @@ using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Peers;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Storage;
+using Coordination.Server.Tests.Storage.Disk;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Hosting;
+namespace Coordination.Server.Tests.Runtime.Persistence;
 
 /// <summary>A snapshot whose checksums are valid but whose content is not a tree counts as damaged.</summary>
 public sealed class UnparsableSnapshotTests : IDisposable

@@ -1,6 +1,6 @@
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 /// <summary>Counts the bytes that are read and the files that are open.</summary>
 internal sealed class CountingDisk(IDisk disk) : IDisk

@@ -1,6 +1,6 @@
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 public sealed class DiskReserveTests
 {

@@ -1,10 +1,9 @@
 using System.Runtime.Versioning;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
-using Coordination.Server.Tests.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Security;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 [SupportedOSPlatform("linux")]
 public sealed class FileModeTests : IDisposable

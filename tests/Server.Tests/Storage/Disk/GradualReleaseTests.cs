@@ -1,7 +1,7 @@
 using Coordination.Server.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 public sealed class GradualReleaseTests : IDisposable
 {

@@ -1,6 +1,6 @@
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 /// <summary>Simulates read-only files, because file permissions have no effect when the tests run as root.</summary>
 internal sealed class GuardedDisk(IDisk disk, Predicate<string> isReadOnly) : IDisk

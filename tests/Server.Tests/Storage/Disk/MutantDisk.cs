@@ -1,6 +1,6 @@
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 /// <summary>An in-memory, copy-on-write disk, so that each damaged directory copies only the changed file.</summary>
 internal sealed class MutantDisk(IReadOnlyDictionary<string, byte[]> files) : IDisk

@@ -7,7 +7,7 @@ using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 using Microsoft.Win32.SafeHandles;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Disk;
 
 /// <summary>The disk that Windows, macOS and 32-bit Linux use, run on the current operating system.</summary>
 public sealed class PortableDiskTests : IDisposable

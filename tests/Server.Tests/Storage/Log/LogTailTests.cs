@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Log;
 
 /// <summary>Torn writes are distinguished from damage regardless of the data that clients write.</summary>
 public sealed class LogTailTests

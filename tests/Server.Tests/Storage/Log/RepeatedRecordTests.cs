@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 using Coordination.Server.Storage;
 using Coordination.Testing;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Log;
 
 /// <summary>Logs of an Apache follower that was sent the same history twice (ZOOKEEPER-4712).</summary>
 public sealed class RepeatedRecordTests : IDisposable

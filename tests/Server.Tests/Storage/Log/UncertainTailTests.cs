@@ -1,7 +1,8 @@
 using Coordination.Protocol;
 using Coordination.Server.Storage;
+using Coordination.Server.Tests.Storage.Disk;
 
-namespace Coordination.Server.Tests.Storage;
+namespace Coordination.Server.Tests.Storage.Log;
 
 /// <summary>
 /// After a failed fsync, a restarted server can read data that is only in the page cache. Whatever it recovers must then survive a power

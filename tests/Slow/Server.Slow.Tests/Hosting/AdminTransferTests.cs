@@ -1,6 +1,6 @@
 using System.Net;
 using Coordination.Protocol;
-using Coordination.Server.Tests.Monitoring;
+using Coordination.Server.Tests.Admin.Http;
 
 namespace Coordination.Server.Tests.Hosting;
 

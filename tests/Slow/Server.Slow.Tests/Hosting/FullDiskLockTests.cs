@@ -1,8 +1,9 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
-using static Coordination.Server.Tests.Hosting.DiskFullTests;
+using static Coordination.Server.Tests.Runtime.Persistence.DiskFullTests;
 
 namespace Coordination.Server.Tests.Hosting;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Server.Network;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Server.Threading;
 using Coordination.Testing;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
-using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Coordination.Protocol;
 using Coordination.Server.Admin;
 using Coordination.Server.Hosting;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 

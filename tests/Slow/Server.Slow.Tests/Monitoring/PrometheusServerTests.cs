@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Testing;
 

@@ -1,7 +1,9 @@
 using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Admin;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Persistence;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;

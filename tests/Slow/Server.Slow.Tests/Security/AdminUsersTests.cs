@@ -1,7 +1,7 @@
 using System.Net;
 using Coordination.Protocol;
+using Coordination.Server.Tests.Admin.Http;
 using Coordination.Server.Tests.Hosting.Isolation;
-using Coordination.Server.Tests.Monitoring;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Coordination.Server.Slow.Tests;
+using Coordination.Server.Tests.Network.Tls;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Network.Tls;
 using Coordination.Testing;
 using Microsoft.Extensions.Time.Testing;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Coordination.Protocol;
 using Coordination.Server.Runtime.Backup;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Runtime.Backup;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Coordination.Protocol;
 using Coordination.Server.Storage;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Storage.Disk;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;

@@ -1,5 +1,6 @@
 using System.Net;
 using Coordination.Protocol;
+using Coordination.Server.Tests.Runtime.Peers;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
