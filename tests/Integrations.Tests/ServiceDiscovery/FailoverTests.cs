@@ -22,6 +22,7 @@ public sealed class FailoverTests : IAsyncLifetime
     private readonly ObservedTimeProvider _time = new();
     private readonly ConcurrentQueue<string> _received = new();
     private readonly ConcurrentQueue<int> _connects = new();
+    private readonly ConcurrentQueue<(int Port, Socket Socket)> _sockets = new();
     private Fixture _fixture = null!;
 
     // Runs before each connection attempt, with its port.
@@ -88,8 +89,13 @@ public sealed class FailoverTests : IAsyncLifetime
         WebApplication caller = await StartCallerAsync(AddGrpcClient);
         await AnsweredByAsync(() => CallBackendAsync(caller), "a", "b");
 
+        int port = a.Instance.FindEndpoint("http", "grpc")!.Port;
         await a.Application.Services.GetRequiredService<IServer>().StopAsync(Cancellation);
 
+        // A call on a connection whose end the caller has not noticed yet may have been sent, so it would fail instead of being repeated.
+        await Eventually.HoldsAsync(
+            () => _sockets.Where(open => open.Port == port).All(static open => open.Socket.SafeHandle.IsClosed),
+            static () => "the caller has not closed its connection to a.");
         await AnsweredByAsync(() => CallBackendAsync(caller), "b");
     }
 
@@ -459,7 +465,9 @@ public sealed class FailoverTests : IAsyncLifetime
         {
             _connects.Enqueue(context.DnsEndPoint.Port);
             await _network(context.DnsEndPoint.Port, token);
-            return await connect(context, token);
+            var stream = (NetworkStream)await connect(context, token);
+            _sockets.Enqueue((context.DnsEndPoint.Port, stream.Socket));
+            return stream;
         };
     }
 
