@@ -23,6 +23,7 @@ internal sealed class RequestLocks
     private CancellationTokenSource? _bindingSource;
     private LockScope? _scope;
     private bool _isUnavailable;
+    private HttpResponse? _response;
 
     /// <summary>The handle of the lock that was declared last, while the request holds it.</summary>
     public IDistributedLockHandle? Handle { get; private set; }
@@ -87,6 +88,9 @@ internal sealed class RequestLocks
                 $"'{invalid.InvalidPlaceholder}' must have 1 to {Placeholder.MaxLength} characters.");
         }
 
+        // Only these locks name the request. Those that the handler takes may belong to background work that outlasts it.
+        WorkMarker? work = RequestWork.Of(context);
+        _scope?.Work = work;
         try
         {
             // Acquire the locks in name order, so that two requests cannot deadlock.
@@ -115,8 +119,14 @@ internal sealed class RequestLocks
             // The exception lists the servers' addresses, which a response must not reveal. The client logs them.
             return Problem(StatusCodes.Status503ServiceUnavailable, "Locks are unavailable.", "The request was not processed. Try again later.");
         }
+        finally
+        {
+            _scope?.Work = null;
+        }
 
         ThrowIfLost();
+        if (work is { Kind: LockWorkKind.Request })
+            WatchForEventStream(context.Response);
         Handle = _held[required[^1].Name];
         return null;
     }
@@ -167,6 +177,25 @@ internal sealed class RequestLocks
 
     private static ProblemHttpResult Problem(int status, string title, string detail) =>
         TypedResults.Problem(detail, statusCode: status, title: title);
+
+    /// <summary>A client need not announce that it expects an event stream, so the response decides.</summary>
+    private void WatchForEventStream(HttpResponse response)
+    {
+        _response = response;
+        if (!response.HasStarted)
+            response.OnStarting(static locks => ((RequestLocks)locks).OnResponseStartingAsync(), this);
+    }
+
+    private Task OnResponseStartingAsync()
+    {
+        if (RequestWork.IsEventStream(_response!.ContentType))
+        {
+            foreach (HoldHandle handle in _held.Values.OfType<HoldHandle>())
+                _ = RequestWork.RecordStreamAsync(handle.Hold);
+        }
+
+        return Task.CompletedTask;
+    }
 
     private void Link(HttpContext context, IDistributedLockHandle handle)
     {

@@ -43,7 +43,7 @@ internal sealed class DashboardBackend
             _reads.Clear();
         });
         Jobs = new(Client, options.JobsPath, logger, _reads.Clear);
-        Releases = new(reader, scans.IsElection, logger, _reads.Clear);
+        Holders = new(reader, scans.IsElection, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)
         {
             ["overview"] = (request, _) => overview.ReadAsync(request.App),
@@ -69,7 +69,7 @@ internal sealed class DashboardBackend
 
     public JobEditor Jobs { get; }
 
-    public ReleaseRequests Releases { get; }
+    public HolderActions Holders { get; }
 
     /// <returns>The latest result, or null while the first read is still running.</returns>
     public Task<ReadResult?> ReadAsync(ViewRequest request)

@@ -50,6 +50,8 @@ internal abstract class ScanCommand : CliCommand
         Listing listing = List(report);
         if (call.Json)
             call.Output.Json(listing.Json);
+        else if (listing.Rows.Count > 0 && call.Terminal.IsOutputTerminal && listing.ForTerminal is var (headers, rows))
+            call.Output.Table(headers, rows);
         else if (listing.Rows.Count > 0)
             call.Output.Table(listing.Headers, listing.Rows);
         else if (report.Skipped.Count > 0)
@@ -83,5 +85,9 @@ internal abstract class ScanCommand : CliCommand
     private string NameHint(string? given) =>
         given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
 
-    protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows);
+    protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows)
+    {
+        /// <summary>A narrower table to show on a terminal, or null.</summary>
+        public (string[] Headers, IReadOnlyList<string?[]> Rows)? ForTerminal { get; init; }
+    }
 }

@@ -9,13 +9,14 @@ const namings = { Kazoo: 'kazoo', Medallion: 'DistributedLock' };
 
 const lockWords = {
     page: 'locks', title: 'Locks', noun: 'lock', holder: 'Holder', waiters: 'Waiters', waiter: 'Waiting', member: 'contender',
-    description: 'Every lock that has a holder, with its waiters in queue order.',
+    description: 'Every lock that has a holder, with its waiters in queue order.', age: 'Since queued',
+    advice: 'If one stays taken, see "A lock is stuck" in docs/recipes/locks.md.',
     hint: 'A lock appears here while a client holds it.',
 };
 
 const electionWords = {
     page: 'elections', title: 'Elections', noun: 'election', holder: 'Leader', waiters: 'Next in line', waiter: 'Standby', member: 'participant',
-    description: 'Every election with its leader, and the participants that take over next.',
+    description: 'Every election with its leader, and the participants that take over next.', age: 'Since joined',
     hint: 'An election appears here while it has a participant.',
 };
 
@@ -23,11 +24,11 @@ const view = words => ({ path, sort }) => ({
     source: words.page,
     heading: () => path
         ? title(text(path), ['The queue of this ', words.noun, '. ', h('a', { href: link('znodes', { path }) }, 'Show its znodes')])
-        : title(words.title, words.description, filter(`Filter by path or ${words.member}`)),
+        : title(words.title, [words.description, words.advice && ` ${words.advice}`], filter(`Filter by path or ${words.member}`)),
     render: ({ scan, list }, { canWrite }) => [
         h('div', { class: 'bar', key: 'bar' }, summary(list.total, path ? words.member : words.noun, scan), !path && orders(sort)),
         list.total > 0
-            ? h('div', { class: 'card', key: 'list' }, (path ? queue : overview)(list, words, canWrite && words === lockWords))
+            ? h('div', { class: 'card', key: 'list' }, (path ? queue : overview)(list, words, canWrite && words === lockWords, path))
             : nothing(scan, path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
         pager(list),
     ],
@@ -42,16 +43,34 @@ const orders = current => h('nav', { class: 'chips', key: 'orders', 'aria-label'
 
 const asked = contender => contender.isAsked && [' ', badge('asked to release', 'warn')];
 
-const ask = holder => holder.canAsk && h('button', {
+const details = contender => [
+    contender.work && h('div', { key: 'work' }, h('code', null, text(contender.work))),
+    contender.trace && h('div', { class: 'muted', key: 'trace' }, 'Trace ', h('code', null, contender.trace)),
+];
+
+const ask = (holder, lock) => holder.canAsk && h('button', {
     type: 'button',
-    key: holder.path,
-    onclick: () => confirm('Ask to release', holder.path.slice(0, holder.path.lastIndexOf('/')) || '/', [
+    key: `ask ${holder.token}`,
+    onclick: () => confirm('Ask to release', lock, [
         h('p', null, 'This asks ', processLabel(holder), ' to release the lock.'),
         note('info', 'The holder decides. It keeps the lock if its code does not handle release requests.'),
     ], { label: 'Send request', name: 'release', body: { path: holder.path, created: holder.token }, done: 'Request sent.' }),
 }, 'Ask to release');
 
-const actionColumn = canAsk => canAsk ? [['', 'number ask']] : [];
+const breakLock = (holder, lock) => holder.canBreak && h('button', {
+    type: 'button',
+    key: `break ${holder.token}`,
+    onclick: () => confirm('Break the lock', lock, [
+        h('p', null, 'This takes the lock from ', processLabel(holder), ', which has the fencing token ', token(holder), '.'),
+        details(holder),
+        note('warn', "The holder's work may continue and overlap the next holder's, unless its writes are fenced. "
+            + 'Holders from other libraries are not told.'),
+    ], { label: 'Break the lock', name: 'break', body: { path: holder.path, created: holder.token }, done: 'The holder was removed.' }),
+}, 'Break');
+
+const actions = (holder, lock) => h('div', { class: 'holder-actions' }, ask(holder, lock), breakLock(holder, lock));
+
+const actionColumn = canWrite => canWrite ? [['', 'number ask']] : [];
 
 const token = contender => contender.token ? h('code', null, contender.token) : '–';
 
@@ -66,39 +85,42 @@ function labels(item, words) {
         item.naming === 'CuratorHonouringKazoo' && badge('Curator and kazoo may not exclude each other', 'warn'));
 }
 
-function overview(list, words, canAsk) {
-    const columns = [[words.title.slice(0, -1), 'w25'], [words.holder], ['Age', 'number w10'], ['Fencing token', 'number w12'], [words.waiters]];
-    return table(words.title, [...columns, ...actionColumn(canAsk)], list.items.map(item => {
+function overview(list, words, canWrite) {
+    const columns = [[words.title.slice(0, -1), 'w25'], [words.holder], [words.age, 'number w10'], ['Fencing token', 'number w12'], [words.waiters]];
+    return table(words.title, [...columns, ...actionColumn(canWrite)], list.items.map(item => {
         const mode = contender => item.kind === 'ReaderWriterLock' && muted(contender.isShared ? ' read' : ' write');
         return {
             key: `${item.kind} ${item.naming} ${item.path}`,
             cells: [
                 [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, text(item.path)), labels(item, words)],
-                [lines(item.holders, holder => h('span', { class: 'holder' }, processLabel(holder), mode(holder), asked(holder))), more(item.holderCount, item.holders)],
+                [lines(item.holders, holder => [
+                    h('span', { class: 'holder' }, processLabel(holder), mode(holder), asked(holder)),
+                    item.holderCount === 1 && details(holder),
+                ]), more(item.holderCount, item.holders)],
                 lines(item.holders, holder => age(holder.since)),
                 lines(item.holders, token),
                 item.waiterCount === 0
                     ? muted('None')
                     : [lines(item.waiters, waiter => h('span', { class: 'waiter' }, processLabel(waiter), mode(waiter))), more(item.waiterCount, item.waiters)],
-                ...canAsk ? [item.holderCount === 1 ? ask(item.holders[0]) : item.holders.some(holder => holder.canAsk)
+                ...canWrite ? [item.holderCount === 1 ? actions(item.holders[0], item.path) : item.holders.some(holder => holder.canBreak)
                     && h('a', { href: link(words.page, { path: item.path }) }, 'Choose a holder')] : [],
             ],
         };
     }));
 }
 
-function queue(list, words, canAsk) {
-    const columns = [['Client'], ['State', 'w20'], ['Age', 'number w12'], ['Fencing token', 'number w15'], ['Session', 'number w20']];
-    return table('Queue', [...columns, ...actionColumn(canAsk)], list.items.map((contender, i) => ({
+function queue(list, words, canWrite, lock) {
+    const columns = [['Client'], ['State', 'w20'], [words.age, 'number w12'], ['Fencing token', 'number w15'], ['Session', 'number w20']];
+    return table('Queue', [...columns, ...actionColumn(canWrite)], list.items.map((contender, i) => ({
         key: contender.path,
         cells: [
             [muted(`${number((list.page - 1) * list.pageSize + i + 1)}. `),
-                h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, processLabel(contender))],
+                h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, processLabel(contender)), details(contender)],
             [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared'), asked(contender)],
             age(contender.since),
             token(contender),
             contender.session ? h('code', null, contender.session) : '–',
-            ...canAsk ? [ask(contender)] : [],
+            ...canWrite ? [actions(contender, lock)] : [],
         ],
     })));
 }

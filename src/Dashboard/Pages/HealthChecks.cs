@@ -46,7 +46,8 @@ internal sealed class HealthChecks(
         // Skip elections, because their participants normally wait for a long time.
         LockDescription[] locks = [.. scan.Items.Where(queue => !scans.IsElection(queue))];
         string summary = $"{Count(locks.Length, "lock")}, {Count(locks.Sum(static queue => queue.Waiters.Count()), "waiter")}";
-        return new(summary, [.. locks.Select(Check).OfType<Finding>()], scan.IsComplete, Gaps(scan));
+        Dictionary<ZnodePath, RequestHold> overdue = scans.Requests.Check(root, locks, DateTimeOffset.UtcNow);
+        return new(summary, [.. locks.Select(queue => CheckHolder(queue, overdue) ?? Check(queue)).OfType<Finding>()], scan.IsComplete, Gaps(scan));
     }
 
     public async Task<AreaHealth?> ServicesAsync(ZnodePath root, CancellationToken cancellationToken) =>
@@ -76,14 +77,25 @@ internal sealed class HealthChecks(
                 Gaps(scan))
             : null;
 
+    private static string NameOf(LockContender contender) => ViewJson.Clip($"{contender.Identity} {contender.Application}".Trim());
+
+    private static Finding? CheckHolder(LockDescription queue, Dictionary<ZnodePath, RequestHold> overdue)
+    {
+        if (queue.Holders.FirstOrDefault() is not { } holder || !overdue.TryGetValue(holder.Path, out RequestHold? hold))
+            return null;
+
+        string text = $"The request {ViewJson.Clip(hold.Work.Name)} on {NameOf(holder)} keeps holding this lock, and blocks other callers.";
+        return Found("locks", queue.Path.Value, text, isSevere: false) with { Path = queue.Path.Value, Since = hold.HeldSince };
+    }
+
     private static Finding? Check(LockDescription queue)
     {
         // Skip waiters whose znodes could not be read. They have a fencing token of 0 and no creation time.
         if (queue.Waiters.FirstOrDefault(static waiter => waiter.FencingToken != 0) is not { } first || DateTimeOffset.UtcNow - first.Since < LongWait)
             return null;
 
-        string holder = queue.Holders.FirstOrDefault() is { } known ? $"{ReleaseRequests.IdentityOf(known)} {known.Application}".Trim() : "";
-        string text = $"{Count(queue.Waiters.Count(), "client")} waiting{(holder.Length > 0 ? $" for {ViewJson.Clip(holder)}" : "")}.";
+        string holder = queue.Holders.FirstOrDefault() is { } known ? NameOf(known) : "";
+        string text = $"{Count(queue.Waiters.Count(), "client")} waiting{(holder.Length > 0 ? $" for {holder}" : "")}.";
         return Found("locks", queue.Path.Value, text, isSevere: false) with { Path = queue.Path.Value, Since = first.Since };
     }
 

@@ -50,7 +50,8 @@ internal sealed class RecipeViews(RecipeScans scans)
     };
 
     private static bool Matches(ViewRequest request, LockDescription queue) => request.Matches(queue.Path.Value)
-        || queue.Contenders.Any(contender => request.Matches(contender.Identity) || request.Matches(contender.Application ?? ""));
+        || queue.Contenders.Any(contender =>
+            request.Matches(contender.Identity) || request.Matches(contender.Application ?? "") || request.Matches(contender.Work?.ToString() ?? ""));
 
     private static JsonNode Describe(LockDescription queue) => new JsonObject
     {
@@ -66,12 +67,15 @@ internal sealed class RecipeViews(RecipeScans scans)
     private static JsonObject Describe(LockDescription queue, LockContender contender) => new()
     {
         ["path"] = contender.Path.Value,
-        ["identity"] = ViewJson.Clip(ReleaseRequests.IdentityOf(contender)),
+        ["identity"] = ViewJson.Clip(contender.Identity),
         ["application"] = contender.Application is { } application ? ViewJson.Clip(application) : null,
+        ["work"] = contender.Work is { } work ? ViewJson.Clip(work.ToString()) : null,
+        ["trace"] = contender.TraceId,
         ["isHolder"] = contender.IsHolder,
         ["isShared"] = contender.Mode == LockMode.Shared,
-        ["canAsk"] = ReleaseRequests.CanRequestRelease(queue, contender),
-        ["isAsked"] = ReleaseRequests.IsReleaseRequested(contender),
+        ["canAsk"] = HolderActions.CanRequestRelease(queue, contender),
+        ["canBreak"] = HolderActions.CanBreak(contender),
+        ["isAsked"] = contender.IsReleaseRequested,
         ["session"] = contender.SessionId == 0 ? null : ViewJson.Hex(contender.SessionId),
         ["since"] = contender.Since.ToUnixTimeMilliseconds(),
         ["token"] = contender.FencingToken == 0 ? null : contender.FencingToken.ToString(CultureInfo.InvariantCulture),

@@ -30,6 +30,9 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     /// <summary>The most znodes that one pass visits.</summary>
     public int Limit { get; init; } = int.MaxValue;
 
+    /// <summary>Receives the paths that have changed, including those of znodes that are already gone.</summary>
+    public Action<IEnumerable<ZnodePath>>? Changed { get; init; }
+
     protected override async Task RunAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -111,6 +114,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         if (tracker.TakeChanges() is not { } changes)
             return false;
 
+        Changed?.Invoke(changes);
         List<ZnodePath> due = [];
         foreach (ZnodePath path in changes.Where(path => isCandidate(new(path, ReadOnlyMemory<byte>.Empty, Stat: default))))
         {

@@ -18,6 +18,8 @@ internal sealed class RecipeScans(
     private readonly IdleCache<Scan<ServiceDescription>> _otherServices = new(work, ApplicationScans.MaxViewed);
     private readonly IdleCache<Scan<ServiceDescription>> _sharedServices = new(work, capacity: 1);
 
+    public OverdueRequests Requests { get; } = new();
+
     public ZnodePath ServicesPathOf(ZnodePath root) => ApplicationMap.Join(root, options.ServicesPath);
 
     public bool IsShared(ZnodePath path) => path.IsAtOrBelow(shared.Path);
@@ -77,7 +79,10 @@ internal sealed class RecipeScans(
         var index = new RecipeIndex<LockDescription>(
             static report => report.Locks.Concat(report.Elections),
             static (a, b) => (a.Path, a.Kind, a.Naming).CompareTo((b.Path, b.Kind, b.Naming)));
-        return new RecipeScan<LockDescription>(reader, root, index, RecipeInspector.IsRelevant, MaxIdentityBytes).Start(work, idle);
+        return new RecipeScan<LockDescription>(reader, root, index, RecipeInspector.IsRelevant, MaxIdentityBytes)
+        {
+            Changed = paths => Requests.Changed(paths, DateTimeOffset.UtcNow),
+        }.Start(work, idle);
     }
 
     private Scan<ServiceDescription> ScanServices(ZnodeReader source, ZnodePath path, CancellationToken idle) =>

@@ -15,4 +15,11 @@ internal static partial class LockLog
         "The lock {Path} was requested inside '{Holder}', which already holds it as {HolderPath}. Locks are not reentrant, so a holder that "
         + "awaits this request waits for itself. Remove one of the two acquisitions.")]
     public static partial void LockRequestedByHolder(this ILogger logger, ZnodePath path, string? holder, ZnodePath holderPath);
+
+    [LoggerMessage(3014, LogLevel.Information,
+        "A wait of {Timeout} for {Path} timed out, and {Holder} held it throughout. Application: {Application}. Work: {Work}. "
+        + "Time since it queued: {SinceQueued}. Trace: {HolderTraceId}. Fencing token: {FencingToken}.")]
+    public static partial void HolderOutlastedWait(
+        this ILogger logger, ZnodePath path, TimeSpan timeout, string holder, string application, string work, TimeSpan sinceQueued,
+        string holderTraceId, long fencingToken);
 }

@@ -92,6 +92,8 @@ internal sealed class JobExecutor(
 
         using var canceled = CancellationTokenSource.CreateLinkedTokenSource(supervisor.Token, graceEnded);
         using CancellationTokenSource work = holder.CreateLinkedTokenSource(canceled.Token);
+        using LockScope locks = LockScope.Enter(holder: null);
+        locks.Work = new(LockWorkKind.Job, Name);
         Exception? error = null;
         try
         {

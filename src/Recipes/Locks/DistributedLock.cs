@@ -17,7 +17,11 @@ internal sealed class DistributedLock : IDistributedLock
         MaximumHoldTime = LockOptions.CheckHoldTime(options.MaximumHoldTime);
         QueueRules rules = QueueRules.Mutex(options.Naming);
         ContenderQueue queue = options.ToQueue(context, path, rules, rules.Kinds[0]);
-        _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(context), options.Policy) { OutageTimeout = outageTimeout };
+        _request = new(context, queue, RecipeNames.Lock, options.ToIdentity(context), options.Policy)
+        {
+            OutageTimeout = outageTimeout,
+            MaximumHoldTime = MaximumHoldTime,
+        };
     }
 
     public string Name { get; }

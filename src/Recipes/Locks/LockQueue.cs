@@ -1,3 +1,6 @@
+using System.Diagnostics;
+using System.Text;
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -45,9 +48,27 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     /// </summary>
     public string? Application { get; init; }
 
-    internal static IReadOnlyList<LockContender> Describe(IEnumerable<ContenderView> views) => [.. views.Select(static (view, position) =>
+    /// <summary>Gets the ID of the trace in <see cref="TraceParent"/>, or <see langword="null"/> if there is none.</summary>
+    public string? TraceId => ActivityContext.TryParse(TraceParent, traceState: null, out ActivityContext trace) ? trace.TraceId.ToHexString() : null;
+
+    /// <summary>
+    /// Gets what the owner needs the lock for, or <see langword="null"/> if it is not known. <c>RequireLock</c> and scheduled jobs store it
+    /// with the default <see cref="LockOptions.Identity"/>.
+    /// </summary>
+    public LockWork? Work { get; init; }
+
+    /// <summary>Gets a value that indicates whether the holder was asked to release the lock, and has not read that request yet.</summary>
+    public bool IsReleaseRequested { get; init; }
+
+    internal static IReadOnlyList<LockContender> Describe(IEnumerable<ContenderView> views) => [.. views.Select(Describe)];
+
+    internal static LockContender Describe(Znode holder) =>
+        Describe(new(holder.Path, Encoding.UTF8.GetString(holder.Data.Span), holder.Stat, LockMode.Exclusive, Holds: true), position: 0);
+
+    private static LockContender Describe(ContenderView view, int position)
     {
-        (string identity, string? traceParent) = ContenderIdentity.Read(view.Text, out string? application);
+        string text = ReleaseRequest.WithoutSignal(view.Text);
+        (string identity, string? traceParent) = ContenderIdentity.Read(text, out string? application);
         var since = DateTimeOffset.FromUnixTimeMilliseconds(view.Stat.Ctime);
         return new LockContender(view.Path, identity, view.Stat.EphemeralOwner, since, position, view.Stat.Czxid)
         {
@@ -55,6 +76,8 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
             Mode = view.Mode,
             TraceParent = traceParent,
             Application = application,
+            Work = WorkMarker.Read(text),
+            IsReleaseRequested = text.Length < view.Text.Length,
         };
-    })];
+    }
 }

@@ -32,7 +32,7 @@ internal static class LockTimeout
 
     public static LockTimeoutException Passed(string what, TimeSpan timeout, string? name = null) => new(
         $"{TimeoutText.After(timeout)} waiting for {what}. Another caller holds it. "
-        + "Increase the timeout, or call InspectAsync to list the holders.",
+        + "Increase the timeout, or call InspectAsync to list the holders. If it stays taken, see 'A lock is stuck' in docs/recipes/locks.md.",
         name);
 
     /// <summary>Formats a lock for an error message: its path, preceded by its name if the two differ.</summary>

@@ -16,6 +16,8 @@ internal sealed class ClientState
 
     public LockDenials LockDenials { get; } = new();
 
+    public HolderReport HolderReport { get; } = new();
+
     public Dictionary<ZnodePath, UpdateQueue> UpdateQueues { get; } = [];
 
     public Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission> LeaseAdmissions { get; } = [];

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Coordination.Recipes;
@@ -16,21 +18,50 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
 
     private readonly byte[] _plain = Encoding.UTF8.GetBytes(text);
 
+    /// <summary>Whether a contender may append its work. An identity that the application chose is left as it is.</summary>
+    public bool NamesWork { get; init; }
+
     /// <summary>
     /// Returns the identity as znode data, with the trace context if traced. Never null, because Java clients fail on null data.
     /// </summary>
-    public ReadOnlyMemory<byte> Data(Activity? activity) =>
-        traced && activity is { IdFormat: ActivityIdFormat.W3C, Recorded: true, Id: { } id }
-            ? Encoding.UTF8.GetBytes($"{text} {id}")
-            : _plain;
+    public ReadOnlyMemory<byte> Data(Activity? activity, WorkMarker? work = null, TimeSpan timeout = default, TimeSpan? maximumHoldTime = null)
+    {
+        string? traceParent = traced && activity is { IdFormat: ActivityIdFormat.W3C, Recorded: true } ? activity.Id : null;
+        WorkMarker? marker = NamesWork ? work : null;
+        if (traceParent is null && marker is null)
+            return _plain;
+
+        var words = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
+        words.AppendLiteral(text);
+        if (traceParent is not null)
+        {
+            words.AppendLiteral(" ");
+            words.AppendLiteral(traceParent);
+        }
+
+        if (marker is not null)
+        {
+            words.AppendLiteral(" ");
+            marker.WriteTo(ref words, timeout, maximumHoldTime);
+        }
+
+        byte[] data = new byte[Encoding.UTF8.GetByteCount(words.Text)];
+        Encoding.UTF8.GetBytes(words.Text, data);
+        words.Clear();
+        return data;
+    }
 
     /// <summary>Appends the name of the owner's application to an identity. The name is escaped, so that it has no spaces.</summary>
     public static string WithApplication(string identity, string? application) =>
         string.IsNullOrEmpty(application) ? identity : identity + ApplicationPrefix + Uri.EscapeDataString(application);
 
     /// <summary>Appends a unique marker, which identifies a contender that has no UUID in its name.</summary>
-    public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> data) =>
-        (byte[])[.. data.Span, .. Encoding.UTF8.GetBytes($" {MarkPrefix}{Guid.NewGuid():D}")];
+    /// <remarks>After a <see cref="WorkMarker"/>, it continues that word, because a reader ignores only one.</remarks>
+    public static ReadOnlyMemory<byte> Mark(ReadOnlyMemory<byte> data)
+    {
+        char separator = WorkMarker.EndsData(data.Span) ? ';' : ' ';
+        return (byte[])[.. data.Span, .. Encoding.UTF8.GetBytes($"{separator}{MarkPrefix}{Guid.NewGuid():D}")];
+    }
 
     /// <summary>Parses a contender's data into the owner's identity and the <c>traceparent</c>, if there is one.</summary>
     public static (string Identity, string? TraceParent) Read(string text) => Read(text, out _);

@@ -25,6 +25,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>Whether the attempt is a step of a semaphore, which is admitted once for all its leases.</summary>
     public bool IsAdmitted { get; init; }
 
+    /// <summary>The limit that a request records with its work.</summary>
+    public TimeSpan? MaximumHoldTime { get; init; }
+
     /// <summary>Runs a call that has this attempt as its only step.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
@@ -52,7 +55,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 using EntryWindow.Slot? slot = await admission.TakeSlotAsync(call, permit);
                 if (slot is null)
                     return null;
-                Task<QueueArrival> entering = Queue.EnterAsync(identity.Data(call.Span.Activity), call, cancellationToken);
+                Task<QueueArrival> entering = Queue.EnterAsync(DataOf(call), call, cancellationToken);
                 slot.Sent();
                 arrival = await entering;
             }
@@ -73,9 +76,12 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             failures = 0;
             call.HasEntered = true;
             Entered?.Invoke();
+            string? holder = HolderAtEntry(arrival, call);
             (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
             if (outcome == WaitOutcome.Canceled)
                 throw new OperationCanceledException(cancellationToken);
+            if (outcome == WaitOutcome.Behind && holder is not null)
+                ClientState.Of(context.Client).HolderReport.TimedOut(context, Queue, arrival.Contender, holder, call.Limit.Length);
             if (hold is not null || outcome == WaitOutcome.Behind)
             {
                 permit.HasAcquired = hold is not null;
@@ -86,6 +92,17 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             await Task.Delay(ShortestDelay, context.Time, cancellationToken);
         }
     }
+
+    private ReadOnlyMemory<byte> DataOf(LockCall call) =>
+        identity.Data(call.Span.Activity, LockScope.CurrentWork, call.Limit.Length, MaximumHoldTime);
+
+    /// <summary>
+    /// Returns the name of a holder that is to blame if it is still there after the timeout, or null. The holder of a semaphore's entry lock
+    /// is only another waiter.
+    /// </summary>
+    private string? HolderAtEntry(QueueArrival arrival, LockCall call) => recipe == RecipeNames.SemaphoreEntryLock || !call.Limit.IsEarly
+        ? null
+        : arrival.View?.First ?? arrival.Contender.Waiter?.Queue.First;
 
     /// <summary>Waits until the contender holds, times out, is canceled or is gone. Unless it holds, its znode is deleted.</summary>
     private async ValueTask<(Hold? Hold, WaitOutcome Outcome)> WaitAsync(

@@ -50,9 +50,23 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         {
             // Infer the naming scheme from the holder's znode name, because clients with different schemes can share a path.
             bool isUnprefixed = holder.Name.StartsWith(holder.Kind.BaseName, StringComparison.Ordinal);
-            asked |= await ReleaseRequest.SendAsync(client, path / holder.Name, keepsData: isUnprefixed, cancellationToken);
+            bool keepsData = isUnprefixed || await IsOfThisLibraryAsync(path / holder.Name, cancellationToken);
+            asked |= await ReleaseRequest.SendAsync(client, path / holder.Name, keepsData, cancellationToken);
         }
 
         return asked;
+    }
+
+    /// <summary>Only this library records an application. Any other holder may be Curator's, which needs the signal alone.</summary>
+    private async Task<bool> IsOfThisLibraryAsync(ZnodePath holder, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.TryGetAsync(holder, cancellationToken) is { } znode && LockContender.Describe(znode).Application is not null;
+        }
+        catch (AccessDeniedException)
+        {
+            return false;
+        }
     }
 }

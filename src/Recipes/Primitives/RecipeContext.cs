@@ -15,8 +15,7 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>The default owner identity in a contender's data: the host name and process id.</summary>
     public static readonly string DefaultIdentity = Invariant($"{Environment.MachineName}/{Environment.ProcessId}");
 
-    private static readonly ContenderIdentity ProgramIdentity =
-        new(ContenderIdentity.WithApplication(DefaultIdentity, Assembly.GetEntryAssembly()?.GetName().Name));
+    private static readonly ContenderIdentity ProgramIdentity = IdentityIn(Assembly.GetEntryAssembly()?.GetName().Name);
 
     private static readonly ConditionalWeakTable<ICoordinationClient, RecipeContext> OfClients = [];
 
@@ -44,7 +43,7 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     /// <summary>Returns a context whose lock znodes store the given application name, or the entry assembly's if there is none.</summary>
     public RecipeContext ForApplication(string? name) =>
-        string.IsNullOrEmpty(name) ? this : this with { LockIdentity = new(ContenderIdentity.WithApplication(DefaultIdentity, name)) };
+        string.IsNullOrEmpty(name) ? this : this with { LockIdentity = IdentityIn(name) };
 
     /// <summary>Returns a context with the client's logger, for a recipe that is constructed without dependency injection.</summary>
     /// <remarks>Such recipes have no host, so each shuts down on its own.</remarks>
@@ -58,4 +57,7 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
         // The recipes of a client share their reports, so that a warning is logged once.
         return OfClients.GetValue(client, static c => new(c, CoordinationDiagnostics.GetLogger(c), RecipeMetrics.Shared, TimeProvider.System));
     }
+
+    private static ContenderIdentity IdentityIn(string? application) =>
+        new(ContenderIdentity.WithApplication(DefaultIdentity, application)) { NamesWork = true };
 }

@@ -47,6 +47,12 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>Whether the timeout has elapsed, so that the caller must not wait for another client again.</summary>
     public bool HasElapsed => _elapsed is { IsCancellationRequested: true };
 
+    /// <summary>The timeout as the caller passed it.</summary>
+    public TimeSpan Length => _timeout;
+
+    /// <summary>Whether more than half of the timeout is left. It is false for a timeout that is zero or infinite.</summary>
+    public bool IsEarly => _timeout > TimeSpan.Zero && _context.Time.GetElapsedTime(_began) < _timeout / 2;
+
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
 
     /// <summary>The token for requests. It is canceled with the caller's token, or when no server has responded in time.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Server;
 using Coordination.Testing;
@@ -91,5 +92,111 @@ public sealed class LockTests
         await site.Client.DeleteAsync(holder.Path);
         Assert.Equal(HttpStatusCode.Conflict, await RequestReleaseAsync(holder, holder.Stat.Czxid));
         Assert.Equal(0, (await site.Client.ExistsAsync(others[0].Path))!.Value.Version);
+    }
+
+    [Fact]
+    public async Task The_overview_names_a_request_that_blocks_brief_attempts_and_breaking_its_lock_ends_it()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddMinutes(-6)) });
+        await using Site site = await Site.StartAsync(
+            static _ => { },
+            static app =>
+            {
+                app.MapCoordinationDashboard(configure: static options => options.WritePolicy = Site.Everyone);
+                app.MapPost("/shows/{id}", static (int id, bool hangs, CancellationToken ct) => Task.Delay(hangs ? Timeout.Infinite : 0, ct))
+                    .RequireLock("shows/{id}", TimeSpan.Zero);
+            },
+            static (services, _) => services.AddCoordination(static _ => { }).AddLocks(),
+            server.ConnectionString);
+        async Task<HttpStatusCode> BookAsync(bool hangs) => (await site.SendAsync(HttpMethod.Post, $"/shows/7?hangs={hangs}", body: null)).Status;
+        static JsonNode LocksOf(JsonNode overview) => overview["areas"]!.AsArray().Single(static area => (string?)area!["name"] == "locks")!;
+        Task<HttpStatusCode> stuck = BookAsync(hangs: true);
+        JsonNode quiet = await site.ViewAsync("overview", static data => (string?)LocksOf(data)["summary"] == "1 lock, 0 waiters");
+        Assert.Equal(0, (int)LocksOf(quiet)["total"]!);
+
+        Assert.Equal(HttpStatusCode.Conflict, await BookAsync(hangs: false));
+
+        JsonNode problem = LocksOf(await site.ViewAsync("overview", static data => (int)LocksOf(data)["total"]! == 1))["problems"]![0]!;
+        Assert.StartsWith($"The request POST /shows/{{id}} on {Environment.MachineName}/", (string?)problem["text"], StringComparison.Ordinal);
+        JsonNode holder = (await site.ViewAsync($"locks?path={problem["path"]}"))["list"]!["items"]![0]!;
+        Assert.Equal("POST /shows/{id}", (string?)holder["work"]);
+
+        Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("break", new { path = holder["path"], created = holder["token"] })).Status);
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await stuck.WaitAsync(Hang.Limit));
+        Assert.Equal(HttpStatusCode.OK, await BookAsync(hangs: false));
+        Assert.Contains(site.Log, line => line.Contains($"broke a lock by deleting {holder["path"]}", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Only_the_holder_that_the_user_saw_is_deleted_and_only_with_write_access()
+    {
+        await using Site site = await Site.WritableAsync();
+        await using Site readOnly = await Site.StartAsync(connectionString: site.Server.ConnectionString);
+        await site.CreateAsync("/pool-__lock__");
+        Znode[] holders =
+        [
+            await site.QueueAsync("/locks/a", "192.0.2.1"),
+            await site.QueueKazooAsync("/locks/python", "holder"),
+            await site.QueueAsync("/locks/seats/leases", "holder", "lease-"),
+            await site.CreateAsync($"/pool/{Guid.NewGuid():N}", "holder", CreateKind.Ephemeral),
+        ];
+        Znode[] others =
+        [
+            await site.QueueAsync("/locks/a", "waiter"),
+            await site.QueueAsync("/app/latch", "leader", "latch-"),
+            await site.QueueAsync("/leaders/selector", "leader"),
+            await site.CreateAsync($"/group/{Guid.NewGuid():N}", "member", CreateKind.Ephemeral),
+            await site.CreateAsync("/config/Vat", "19"),
+        ];
+        static async Task<HttpStatusCode> BreakAsync(Site site, Znode znode, long token) =>
+            (await site.PostAsync("break", new { path = znode.Path.Value, created = $"{token}" })).Status;
+
+        foreach (Znode other in others)
+            Assert.Equal(HttpStatusCode.Conflict, await BreakAsync(site, other, other.Stat.Czxid));
+        foreach (Znode holder in holders)
+        {
+            Assert.Equal(HttpStatusCode.Forbidden, await BreakAsync(readOnly, holder, holder.Stat.Czxid));
+            Assert.Equal(HttpStatusCode.Conflict, await BreakAsync(site, holder, holder.Stat.Czxid - 1));
+            Assert.Equal(HttpStatusCode.OK, await BreakAsync(site, holder, holder.Stat.Czxid));
+            Assert.Null(await site.Client.ExistsAsync(holder.Path));
+            Assert.Equal(HttpStatusCode.Conflict, await BreakAsync(site, holder, holder.Stat.Czxid));
+        }
+
+        foreach (Znode other in others)
+            Assert.NotNull(await site.Client.ExistsAsync(other.Path));
+    }
+
+    [Theory]
+    [InlineData(OpCode.GetData)]
+    [InlineData(OpCode.SetData)]
+    [InlineData(OpCode.Delete)]
+    public async Task A_successor_with_the_same_name_survives_whenever_it_takes_over(OpCode before)
+    {
+        const string Name = "/lock-0000000000";
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() });
+        await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
+        await using CoordinationClient owner = TestClient.Create(server.ConnectionString);
+        await using CoordinationClient breaker = TestClient.Create(proxy.ConnectionString);
+        var ephemeral = new CreateOptions { Kind = CreateKind.Ephemeral };
+        Znode holder = await owner.CreateAsync(Name, default, ephemeral);
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var replaced = new ManualResetEventSlim();
+        proxy.Filter = frame =>
+        {
+            bool isStep = frame is { Direction: FrameDirection.ToServer, Number: > 1 } && RawClient.ReadRecord<RequestHeader>(frame.Body.Span).Type == before;
+            if (isStep && reached.TrySetResult())
+                replaced.Wait(Hang.Limit);
+            return FrameVerdict.Forward;
+        };
+
+        Task<bool> breaking = LockBreaker.BreakAsync(breaker, Name, holder.Stat.Czxid, default);
+        await reached.Task.WaitAsync(Hang.Limit);
+        await owner.DeleteAsync(Name);
+        Znode successor = await owner.CreateAsync(Name, default, ephemeral);
+        replaced.Set();
+
+        Assert.False(await breaking.WaitAsync(Hang.Limit));
+        Assert.Equal(successor.Stat.Czxid, (await owner.ExistsAsync(Name))?.Czxid);
     }
 }

@@ -84,6 +84,14 @@ public sealed class LockedApplication : IAsyncLifetime
             .RequireLock("orders/{id}", timeout: null, TimeSpan.FromSeconds(1));
         orders.MapGet("/nested", static (int id, IDistributedLockProvider locks) =>
             locks.RunAsync($"orders/{id}", TimeSpan.Zero, static _ => Task.FromResult(Results.Ok())));
+        orders.MapGet("/events", static async (int id, HttpResponse response, HandlerGate gate, IDistributedLockHandle handle) =>
+        {
+            response.ContentType = "text/event-stream; charset=utf-8";
+            await response.Body.FlushAsync();
+            await gate.PassAsync(handle, default);
+        });
+        orders.MapGet("/by-hand", static (int id, HandlerGate gate, IDistributedLockHandle handle, IDistributedLockProvider locks) =>
+            locks.RunAsync("by-hand", ct => gate.PassAsync(handle, ct)));
         api.MapGet("/names", static (string? name) => name).RequireLock("names/{name}", TimeSpan.Zero);
         api.MapGet("/patient", static () => "done").RequireLock("patient");
         api.MapGet("/bundle/{id}", static ([AsParameters] Bundle bundle) => bundle.Gate.PassAsync(bundle.Handle, bundle.Token))

@@ -15,6 +15,9 @@ namespace Coordination.Recipes.Tests;
 internal sealed record JobAttempt(ScheduledJobContext Context, ICoordinationClient Client, CancellationToken Token)
 {
     public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The execution context of the job's code.</summary>
+    public ExecutionContext Flow { get; } = ExecutionContext.Capture()!;
 }
 
 /// <summary>Starts hosts that all run the scheduled job named <c>report</c> on a shared fake clock.</summary>

@@ -37,6 +37,9 @@ internal sealed class RequestLog : IAsyncDisposable
     /// <summary>The server paths of the recorded <c>getData</c> requests that set a watch.</summary>
     public ConcurrentQueue<string> Watches { get; } = new();
 
+    /// <summary>The server paths of the other <c>getData</c> requests.</summary>
+    public ConcurrentQueue<string> DataReads { get; } = new();
+
     public long ResponseBytes => Interlocked.Read(ref _responseBytes);
 
     public static async Task<RequestLog> StartAsync(string chroot = "")
@@ -76,8 +79,8 @@ internal sealed class RequestLog : IAsyncDisposable
     {
         if (type == OpCode.Exists)
             StatReads.Enqueue(RawClient.ReadRecord<ExistsRequest>(body).Path);
-        if (type == OpCode.GetData && RawClient.ReadRecord<GetDataRequest>(body) is { Watch: true } read)
-            Watches.Enqueue(read.Path);
+        if (type == OpCode.GetData && RawClient.ReadRecord<GetDataRequest>(body) is var read)
+            (read.Watch ? Watches : DataReads).Enqueue(read.Path);
         Requests.Enqueue(type);
     }
 }

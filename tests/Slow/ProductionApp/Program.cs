@@ -1,4 +1,5 @@
 // Uses every recipe. It takes its name from --name, and its connection from its settings directory or the files in its folder.
+using System.Diagnostics;
 using Coordination.Client;
 using Coordination.ProductionApp;
 using Coordination.Recipes;
@@ -24,6 +25,14 @@ if (builder.Configuration.GetValue<bool>("export"))
 builder.Services.AddDataProtection().SetApplicationName(name);
 builder.Services.AddHttpClient("services").AddServiceDiscovery();
 
+bool records = builder.Configuration.GetValue<bool>("trace");
+using var traces = new ActivityListener
+{
+    ShouldListenTo = source => records && (source.Name is "Microsoft.AspNetCore" or CoordinationDiagnostics.ActivitySourceName),
+    Sample = static (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
+};
+ActivitySource.AddActivityListener(traces);
+
 WebApplication app = builder.Build();
 app.MapHealthChecks("/health");
 app.MapHealthChecks("/ready", new() { Predicate = static check => check.Name != "jobs" });
@@ -36,6 +45,8 @@ app.MapGet("/pay/{id:int}", static async (int id, ICoordinationClient client, Ca
     (await client.CreateOrSetAsync($"/payments/{id}", "paid", ct)).Version).RequireLock("payments/{id}");
 app.MapGet("/locked", static () => "locked").RequireLock("shared", TimeSpan.FromSeconds(5));
 app.MapGet("/locked/{id}", static (string id) => "locked").RequireLock("locked/{id}");
+app.MapGet("/shows/{id}", static (int id, bool? hangs, CancellationToken ct) => Task.Delay(hangs == true ? Timeout.Infinite : 0, ct))
+    .RequireLock("shows/{id}");
 app.MapGet("/exclusive", ExclusiveWork.RunAsync).RequireLock("exclusive", TimeSpan.FromSeconds(5));
 app.MapGet("/protect/{text}", static (string text, IDataProtectionProvider keys) => keys.CreateProtector("test").Protect(text));
 app.MapGet("/cache/{key}/{fresh}", static (string key, string fresh, HybridCache cache, CancellationToken ct) =>

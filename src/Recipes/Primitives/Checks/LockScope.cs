@@ -2,7 +2,8 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The locks that <c>RunAsync</c> or <c>RequireLock</c> holds around the current code. Requesting one of them again is only a warning,
-/// because the scope also flows into tasks that the holder does not await.
+/// because the scope also flows into tasks that the holder does not await. A scope can also name the work of the locks that are requested
+/// inside it.
 /// </summary>
 internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
 {
@@ -11,6 +12,23 @@ internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
     private readonly object? _holder = holder;
     private LockScope? _outer = outer;
     private Hold? _hold;
+
+    /// <summary>The work of the innermost scope that names one.</summary>
+    public static WorkMarker? CurrentWork
+    {
+        get
+        {
+            for (LockScope? scope = Current.Value; scope is not null; scope = scope._outer)
+            {
+                if (scope.Work is { } work)
+                    return work;
+            }
+
+            return null;
+        }
+    }
+
+    public WorkMarker? Work { get; set; }
 
     /// <summary>Begins a scope for the rest of the calling async method. The holder's text names it in the warning.</summary>
     public static LockScope Enter(object? holder) => Current.Value = new(holder, Current.Value);
@@ -32,7 +50,12 @@ internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
     }
 
     /// <summary>Drops the references, which tasks that outlive the scope would otherwise keep alive.</summary>
-    public void Dispose() => (_hold, _outer) = (null, null);
+    public void Dispose()
+    {
+        _hold = null;
+        _outer = null;
+        Work = null;
+    }
 
     private static bool Blocks(Hold hold, ContenderQueue queue) =>
         hold.Queue.Path == queue.Path

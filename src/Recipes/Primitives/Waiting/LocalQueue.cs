@@ -49,7 +49,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
     public bool IsShared => Users > 1;
 
-    /// <summary>The name of the contender that was last seen at the front. It is used only for traces.</summary>
+    /// <summary>The name of the contender that was last seen at the front. It is used only for traces and logs.</summary>
     public string? First { get => _first; set => _first = value; }
 
     private RushPlan Rush => field ??= new(_waiters);

@@ -206,6 +206,9 @@ public sealed class DashboardTests(Chromium chromium)
         await window.Button("Ask to release").ClickAsync();
         await window.Button("Send request").ClickAsync();
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.ReleaseRequestedToken));
+        await window.Button("Break").ClickAsync();
+        await window.Button("Break the lock").ClickAsync();
+        await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.HandleLostToken));
         await window.GoAsync("overview");
         await window.ShowsAsync("No problems found");
         await window.GoAsync("services");

@@ -41,7 +41,40 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         await window.AssertFitsAsync();
     }
 
+    [Fact]
+    public async Task The_overview_leads_to_a_stuck_request_and_only_a_person_with_full_access_can_break_its_lock()
+    {
+        StuckRequest incident = await StuckRequest.StartAsync(_production);
+        await using DashboardWindow support = await OpenAsync("--context", Support, "--allow-writes");
+        await using DashboardWindow full = await OpenAsync("--context", StuckRequest.FullContext, "--allow-writes");
+
+        // The warning needs a minute of real time, because the servers are processes.
+        ILocator Warning(DashboardWindow window) => window.Page.GetByText($"The request {StuckRequest.Work} on {incident.Instance}");
+        await Eventually.HoldsAsync(
+            async () => await incident.IsRefusedAsync() && await Warning(support).IsVisibleAsync() && await Warning(full).IsVisibleAsync(),
+            static () => "the overviews do not name the request.");
+        await ShopTourTests.SaveAsync(full.Page, "stuck-overview", ColorScheme.Light);
+
+        await BreakAsync(support, incident);
+        await support.ShowsAsync("does not permit", "dialog[open] .bad");
+        Assert.True(await incident.IsRefusedAsync());
+
+        await BreakAsync(full, incident);
+        await full.ShowsAsync("The holder was removed.", "#toast");
+        Assert.Contains("The lock was lost.", await incident.EndAsync(), StringComparison.Ordinal);
+    }
+
     public ValueTask DisposeAsync() => _production.DisposeAsync();
+
+    private static async Task BreakAsync(DashboardWindow window, StuckRequest incident)
+    {
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = StuckRequest.Lock }).ClickAsync();
+        await window.Button("Break").ClickAsync();
+        foreach (string text in (string[])[incident.Instance, "Coordination.ProductionApp", StuckRequest.Work, incident.Trace, "may continue and overlap"])
+            await window.ShowsAsync(text, "dialog[open]");
+        await ShopTourTests.SaveAsync(window.Page, "stuck-dialog", ColorScheme.Light);
+        await window.Button("Break the lock").ClickAsync();
+    }
 
     private static Task VisitAsync(DashboardWindow window, string tab) => window.Page.Locator("#top").GetByText(tab).ClickAsync();
 

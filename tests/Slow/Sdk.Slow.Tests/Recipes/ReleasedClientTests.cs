@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
 
@@ -48,7 +50,37 @@ public abstract class ReleasedClientTests(string release)
     }
 
     [Trait("Category", "Gate")]
-    public sealed class LatestRelease() : ReleasedClientTests(ReleasedFiles.Latest);
+    public sealed class LatestRelease() : ReleasedClientTests(ReleasedFiles.Latest)
+    {
+        [Theory]
+        [MemberData(nameof(Pairs))]
+        public async Task The_previous_version_reads_the_rest_of_a_record_that_names_its_work(ContenderNaming naming, bool isTraced)
+        {
+            await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+            await using var current = new VersionedLocks(release: null, server.ConnectionString, naming);
+            await using var released = new VersionedLocks(ReleasedFiles.Latest, server.ConnectionString, naming);
+            using Activity request = new Activity("request").Start();
+            using var listener = new ActivityListener
+            {
+                ShouldListenTo = source => isTraced && source.Name == CoordinationDiagnostics.ActivitySourceName,
+                Sample = (ref ActivityCreationOptions<ActivityContext> span) =>
+                    span.Parent.TraceId == request.TraceId ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            };
+            ActivitySource.AddActivityListener(listener);
+            using LockScope scope = LockScope.Enter(holder: null);
+            scope.Work = new(LockWorkKind.Request, "POST /shows/{id} _c_x");
+            await using IAsyncDisposable? held = await current.TryAcquireAsync("Lock", "shows/7");
+
+            var expected = (LockContender)await current.FindHolderAsync("shows/7");
+            object holder = await released.FindHolderAsync("shows/7");
+
+            Assert.Equal((RecipeContext.DefaultIdentity, isTraced), (expected.Identity, expected.TraceParent is not null));
+            Assert.NotNull(expected.Work);
+            Assert.Equal(
+                [expected.Identity, expected.Application, expected.TraceParent],
+                ((string[])["Identity", "Application", "TraceParent"]).Select(name => (string?)holder.GetType().GetProperty(name)!.GetValue(holder)));
+        }
+    }
 
     public sealed class FirstRelease() : ReleasedClientTests("0.1.0");
 

@@ -49,6 +49,18 @@ internal sealed class VersionedLocks : IAsyncDisposable
         return (IAsyncDisposable?)attempt.GetType().GetProperty("Result")!.GetValue(attempt);
     }
 
+    /// <summary>Returns the holder of a mutex, as this version's <c>LockContender</c>.</summary>
+    public async Task<object> FindHolderAsync(string name)
+    {
+        Type provider = Own(typeof(IDistributedLockProvider));
+        object mutex = provider.GetMethod("CreateLock")!.Invoke(_services.GetRequiredService(provider), [name])!;
+        object pending = Own(typeof(IDistributedLock)).GetMethod("InspectAsync")!.Invoke(mutex, [CancellationToken.None])!;
+        var inspection = (Task)pending.GetType().GetMethod("AsTask")!.Invoke(pending, null)!;
+        await inspection;
+        object queue = inspection.GetType().GetProperty("Result")!.GetValue(inspection)!;
+        return queue.GetType().GetProperty("Holder")!.GetValue(queue)!;
+    }
+
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     private Type Own(Type current) => _recipes.GetType(current.FullName!, throwOnError: true)!;

@@ -1,0 +1,105 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Dashboard;
+
+/// <summary>Breaks one specific holder's lock, or asks the holder to release it with the same signal as Curator's <c>Revoker</c>.</summary>
+/// <remarks>
+/// <see cref="IDistributedLock.RequestReleaseAsync"/> is not used, because it asks the current holder, which may no longer be the one that
+/// the viewer chose.
+/// </remarks>
+/// <param name="isElection">Identifies elections, whose znodes contain participant IDs that must not be overwritten.</param>
+/// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
+internal sealed class HolderActions(ZnodeReader reader, Func<LockDescription, bool> isElection, ILogger logger, Action invalidate)
+{
+    private const string Signal = "__REVOKE__";
+    private const string Gone = "This holder no longer has the lock. Nothing was changed.";
+
+    /// <summary>A kazoo semaphore is recognized by a sibling with this suffix.</summary>
+    private const string KazooEntryLockSuffix = "-__lock__";
+
+    /// <summary>
+    /// Whether a lock holder supports release requests. Semaphore holders and kazoo clients do not. Only this library reports an
+    /// application name, so a holder that has one supports the requests even if its znode is named in kazoo's style.
+    /// </summary>
+    public static bool CanRequestRelease(LockDescription queue, LockContender contender) =>
+        contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
+        && (queue.Naming != ContenderNaming.Kazoo || contender.Application is not null);
+
+    /// <summary>Whether the holder can be identified. Its fencing token is 0 if its znode may not be read.</summary>
+    public static bool CanBreak(LockContender contender) => contender is { IsHolder: true, FencingToken: not 0 };
+
+    /// <summary>Sends the request to the holder with the znode <c>change.Path</c> and the fencing token <c>change.Created</c>.</summary>
+    public async Task<JsonObject> RequestReleaseAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        Znode znode = await ReadAsync(change, cancellationToken);
+        LockContender holder = await FindHolderAsync(znode, CanRequestRelease, cancellationToken)
+            ?? throw Conflict("This znode is not a lock holder that can receive the request. Nothing was sent.");
+
+        // Curator requires the znode's data to be exactly the signal. This library also accepts the signal followed by the identity.
+        bool mayBeCurator = holder.Application is null && znode.Path.Name.StartsWith("_c_", StringComparison.Ordinal);
+        byte[] data = mayBeCurator ? Encoding.UTF8.GetBytes(Signal) : [.. Encoding.UTF8.GetBytes(holder.IsReleaseRequested ? "" : Signal + " "), .. znode.Data.Span];
+        try
+        {
+            await reader.Client.SetAsync(znode.Path, data, znode.Stat.Version, cancellationToken);
+            logger.ZnodeChanged(change.User, "requested the release of", znode.Path.Value);
+            return [];
+        }
+        finally
+        {
+            invalidate();
+        }
+    }
+
+    /// <summary>Deletes the holder with the znode <c>change.Path</c> and the fencing token <c>change.Created</c>.</summary>
+    public async Task<JsonObject> BreakAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        Znode znode = await ReadAsync(change, cancellationToken);
+        LockContender holder = await FindHolderAsync(znode, static (_, holder) => CanBreak(holder), cancellationToken)
+            ?? throw Conflict("This znode is not a lock holder. Nothing was changed.");
+        try
+        {
+            if (!await LockBreaker.BreakAsync(reader.Client, holder.Path, holder.FencingToken, cancellationToken))
+                throw Conflict(Gone);
+            logger.ZnodeChanged(change.User, "broke a lock by deleting", holder.Path.Value);
+            return [];
+        }
+        finally
+        {
+            invalidate();
+        }
+    }
+
+    private static RequestRejectedException Conflict(string message) => new(StatusCodes.Status409Conflict, message);
+
+    private async Task<Znode> ReadAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        Znode? znode = change.Path.IsRoot ? null : await reader.Client.TryGetAsync(change.Path, cancellationToken);
+        return znode is not null && znode.Stat.Czxid.ToString(CultureInfo.InvariantCulture) == change.Created ? znode : throw Conflict(Gone);
+    }
+
+    /// <summary>Finds the holder without reading the other contenders' data, because their names alone determine the queue order.</summary>
+    private async Task<LockContender?> FindHolderAsync(
+        Znode znode, Func<LockDescription, LockContender, bool> isEligible, CancellationToken cancellationToken)
+    {
+        Znode? parent = await reader.StatAsync(znode.Path.Parent, cancellationToken);
+        IReadOnlyList<string> names = await reader.ListAsync(znode.Path.Parent, parent?.Stat.NumChildren ?? 0, cancellationToken) ?? [];
+        List<Znode> queued =
+            [.. TreeWalk.Children(znode.Path.Parent, names).Select(path => path == znode.Path ? znode : new(path, ReadOnlyMemory<byte>.Empty, Stat: default))];
+        if (await reader.StatAsync(new ZnodePath($"{znode.Path.Parent}{KazooEntryLockSuffix}"), cancellationToken) is { } entryLock)
+            queued.Add(entryLock);
+        return (
+            from queue in RecipeInspector.Recognize(queued).Locks
+            where !isElection(queue)
+            from holder in queue.Holders
+            where holder.Path == znode.Path && isEligible(queue, holder)
+            select holder).FirstOrDefault();
+    }
+}

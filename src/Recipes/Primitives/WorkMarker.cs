@@ -1,0 +1,89 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Names a contender's work at the end of its data, as in <c>_c_request=GET%20%2Forders;timeout=5000;limit=60000</c>. The marker has no
+/// spaces and starts with <c>_c_</c>, because earlier releases ignore exactly one such word.
+/// </summary>
+internal sealed class WorkMarker(LockWorkKind kind, string name)
+{
+    private const int MaxNameLength = 200;
+    private const string RequestPrefix = "_c_request=";
+    private const string StreamPrefix = "_c_stream=";
+    private const string JobPrefix = "_c_job=";
+    private const string TimeoutField = ";timeout=";
+    private const string LimitField = ";limit=";
+
+    private readonly string _text = PrefixOf(kind) + Uri.EscapeDataString(name.AsSpan(0, Math.Min(name.Length, MaxNameLength)));
+
+    public LockWorkKind Kind => kind;
+
+    /// <summary>Parses the last word of a contender's data, or returns null if it names no work.</summary>
+    public static LockWork? Read(string data)
+    {
+        string word = data[(data.LastIndexOf(' ') + 1)..];
+        foreach (LockWorkKind kind in Enum.GetValues<LockWorkKind>())
+        {
+            if (!word.StartsWith(PrefixOf(kind), StringComparison.Ordinal))
+                continue;
+
+            return new(kind, Uri.UnescapeDataString(ValueAfter(word, PrefixOf(kind))))
+            {
+                Timeout = DurationAfter(word, TimeoutField),
+                MaximumHoldTime = DurationAfter(word, LimitField),
+            };
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether the last word of a contender's data is a marker.</summary>
+    public static bool EndsData(ReadOnlySpan<byte> data)
+    {
+        ReadOnlySpan<byte> word = data[(data.LastIndexOf((byte)' ') + 1)..];
+        return word.Length < data.Length && word.StartsWith("_c_"u8) && word.Contains((byte)'=');
+    }
+
+    /// <summary>Returns a request's data, changed to that of a stream.</summary>
+    public static string AsStream(string data) => data.Replace(' ' + RequestPrefix, ' ' + StreamPrefix, StringComparison.Ordinal);
+
+    /// <summary>Writes the marker. A request also records its limits, from which an observer can tell that it is overdue.</summary>
+    public void WriteTo(ref DefaultInterpolatedStringHandler text, TimeSpan timeout, TimeSpan? maximumHoldTime)
+    {
+        text.AppendLiteral(_text);
+        if (kind != LockWorkKind.Request)
+            return;
+
+        if (timeout != Timeout.InfiniteTimeSpan)
+            WriteField(ref text, TimeoutField, timeout);
+        if (maximumHoldTime is { } limit)
+            WriteField(ref text, LimitField, limit);
+    }
+
+    private static string PrefixOf(LockWorkKind kind) => kind switch
+    {
+        LockWorkKind.Request => RequestPrefix,
+        LockWorkKind.Stream => StreamPrefix,
+        _ => JobPrefix,
+    };
+
+    private static void WriteField(ref DefaultInterpolatedStringHandler text, string field, TimeSpan duration)
+    {
+        text.AppendLiteral(field);
+        text.AppendFormatted(duration.Ticks / TimeSpan.TicksPerMillisecond);
+    }
+
+    private static ReadOnlySpan<char> ValueAfter(string word, string field)
+    {
+        int start = word.IndexOf(field, StringComparison.Ordinal);
+        ReadOnlySpan<char> rest = start < 0 ? [] : word.AsSpan(start + field.Length);
+        return rest.IndexOf(';') is >= 0 and int end ? rest[..end] : rest;
+    }
+
+    private static TimeSpan? DurationAfter(string word, string field) =>
+        uint.TryParse(ValueAfter(word, field), NumberStyles.None, CultureInfo.InvariantCulture, out uint milliseconds)
+            ? TimeSpan.FromMilliseconds(milliseconds)
+            : null;
+}
