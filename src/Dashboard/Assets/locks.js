@@ -9,8 +9,8 @@ const namings = { Kazoo: 'kazoo', Medallion: 'DistributedLock' };
 
 const lockWords = {
     page: 'locks', title: 'Locks', noun: 'lock', holder: 'Holder', waiters: 'Waiters', waiter: 'Waiting', member: 'contender',
-    description: 'Every lock that has a holder, with its waiters in queue order.', age: 'Since queued',
-    advice: 'If one stays taken, see "A lock is stuck" in docs/recipes/locks.md.',
+    description: 'Holders and their waiters.', age: 'Since queued',
+    advice: 'If a lock stays taken, see "A lock is stuck" in docs/recipes/locks.md.',
     hint: 'A lock appears here while a client holds it.',
 };
 
@@ -86,7 +86,7 @@ function labels(item, words) {
 }
 
 function overview(list, words, canWrite) {
-    const columns = [[words.title.slice(0, -1), 'w25'], [words.holder], [words.age, 'number w10'], ['Fencing token', 'number w12'], [words.waiters]];
+    const columns = [[words.title.slice(0, -1), 'w25'], [words.holder], [words.age, 'number w12'], ['Fencing token', 'number w12'], [words.waiters]];
     return table(words.title, [...columns, ...actionColumn(canWrite)], list.items.map(item => {
         const mode = contender => item.kind === 'ReaderWriterLock' && muted(contender.isShared ? ' read' : ' write');
         return {
@@ -110,7 +110,7 @@ function overview(list, words, canWrite) {
 }
 
 function queue(list, words, canWrite, lock) {
-    const columns = [['Client'], ['State', 'w20'], [words.age, 'number w12'], ['Fencing token', 'number w15'], ['Session', 'number w20']];
+    const columns = [['Client'], ['State', 'w15'], [words.age, 'number w12'], ['Fencing token', 'number w12'], ['Session', 'number w15']];
     return table('Queue', [...columns, ...actionColumn(canWrite)], list.items.map((contender, i) => ({
         key: contender.path,
         cells: [
