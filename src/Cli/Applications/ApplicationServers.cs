@@ -27,7 +27,7 @@ internal sealed class ApplicationServers
     {
         AddressChoice choice = call.Get(Option)?.Trim() switch
         {
-            null => Update(own, stored.Addresses, stored.Generated, status),
+            null => Update(own, stored.Addresses, stored.Recorded, status),
             var given when given.Equals(Automatic, StringComparison.OrdinalIgnoreCase) => Current(own, earlier: null, status),
             [_, ..] given when !given.Contains('/') => new(At(own, given), IsUsers: true),
             _ => throw CliException.Usage($"{Name} needs addresses without a chroot, such as zk1:2281,zk2:2281,zk3:2281."),
@@ -46,11 +46,10 @@ internal sealed class ApplicationServers
 
     /// <summary>Returns the members' current addresses, unless the user chose the earlier ones.</summary>
     /// <param name="earlier">The addresses in the application's folder.</param>
-    /// <param name="generated">See <see cref="StoredAddresses.Generated"/>.</param>
-    public static AddressChoice Update(ConnectionContext own, string? earlier, string? generated, EnsembleStatus status)
+    public static AddressChoice Update(ConnectionContext own, string? earlier, AddressRecord record, EnsembleStatus status)
     {
         AddressChoice current = Current(own, earlier, status);
-        if (earlier is null || !IsUsers(earlier))
+        if (earlier is null || !WasChosenByUser(earlier))
             return current;
 
         string? warning = earlier == current.Servers.Hosts
@@ -58,16 +57,16 @@ internal sealed class ApplicationServers
             : $"The application's settings keep the addresses that you chose, {earlier}. To use {current.Servers.Hosts}, pass {Name} {Automatic}.";
         return new(At(own, earlier), IsUsers: true, warning);
 
-        bool IsUsers(string addresses) => generated switch
+        bool WasChosenByUser(string addresses) => record.Origin switch
         {
-            "" => true,
+            AddressOrigin.User => true,
 
             // An interrupted run, or another release of the tool, may have written these without a record.
             _ when addresses == current.Servers.Hosts => false,
 
             // Releases without the record wrote the administrator's addresses, or in a cluster those of the pods.
-            null => addresses != own.Hosts && InCluster(own, status) is not null && Parse(addresses).Any(static address => ServiceOf(address.Host) is null),
-            _ => addresses != generated,
+            AddressOrigin.Unrecorded => addresses != own.Hosts && InCluster(own, status) is not null && !NamesOnlyPods(addresses),
+            _ => addresses != record.Generated,
         };
     }
 
@@ -146,6 +145,8 @@ internal sealed class ApplicationServers
         host.Split('.') is [_, var service, _, "svc", ..] labels && service.EndsWith(Headless, StringComparison.Ordinal)
             ? $"{service[..^Headless.Length]}.{string.Join('.', labels[2..])}"
             : null;
+
+    private static bool NamesOnlyPods(string addresses) => Array.TrueForAll(Parse(addresses), static address => ServiceOf(address.Host) is not null);
 
     private static ConnectionContext At(ConnectionContext own, string addresses) => own with { Server = addresses, TlsServerName = null };
 

@@ -6,22 +6,21 @@ namespace Coordination.Cli.Applications;
 /// <summary>The addresses in an application's folder before <c>app add</c> changes it, and the record of those that the tool generated.</summary>
 internal sealed class StoredAddresses
 {
-    private readonly string _record;
+    private readonly string _file;
 
     public StoredAddresses(ClientFiles files)
     {
-        _record = Path.Combine(files.Folder, ".generated-servers");
-        Generated = File.Exists(_record) ? CertificateFile.ReadText(_record).Trim() : null;
+        _file = Path.Combine(files.Folder, ".generated-servers");
+        Recorded = AddressRecord.Parse(File.Exists(_file) ? CertificateFile.ReadText(_file) : null);
 
         // The user may have edited either file.
         string? settings = Read(files.Settings, "ConnectionStrings", "Coordination");
-        Addresses = settings is not null && settings != Generated ? settings : Read(files.Context, "server") ?? settings;
+        Addresses = settings is not null && settings != Recorded.Generated ? settings : Read(files.Context, "server") ?? settings;
     }
 
     public string? Addresses { get; }
 
-    /// <summary>The addresses that the tool last generated. It is empty if the user chose them, and null if the folder has no record.</summary>
-    public string? Generated { get; }
+    public AddressRecord Recorded { get; }
 
     /// <summary>Call this after the files are written. They work without the record, so a failure is only a warning.</summary>
     public void Record(Invocation call, AddressChoice choice)
@@ -30,15 +29,15 @@ internal sealed class StoredAddresses
         if (Addresses is not null && Addresses != written)
             call.Output.Note($"The addresses changed from {Addresses} to {written}. Deploy the folder, and restart the application.");
 
-        string generated = choice.IsUsers ? "" : written;
+        AddressRecord record = choice.IsUsers ? new(AddressOrigin.User) : new(AddressOrigin.Tool, written);
         try
         {
-            if (generated != Generated)
-                PrivateFile.Replace(_record, generated + "\n");
+            if (record != Recorded)
+                PrivateFile.Replace(_file, $"{record.Generated}\n");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            call.Output.Warning($"Cannot write {_record}. {e.Message.TrimEnd('.')}. Check the addresses after the next 'app add'.");
+            call.Output.Warning($"Cannot write {_file}. {e.Message.TrimEnd('.')}. Check the addresses after the next 'app add'.");
         }
     }
 

@@ -100,7 +100,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     private ContenderQueue EntryLock(int count) => new(_context, _path / "locks", QueueRules.Mutex())
     {
         TemporaryParentsUnder = _leases.Queue.TemporaryParentsUnder,
-        NamePrefix = LeaseAdmission.NamePrefix(count),
+        NamePrefix = EntryLockBypass.NamePrefix(count),
     };
 
     private void Check(int count)
@@ -184,11 +184,8 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             try
             {
                 // The attempt does not use waitEnded. If reaching the entry lock canceled it, the caller would create its leases twice.
-                while (leases is null && await LeaseAdmission.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
-                {
-                    leases = await WaitLimit.RunAsync(
-                        _context, _path, TimeSpan.Zero, (now, token) => GatherAsync(call with { Limit = now }, count, null, token), cancellationToken);
-                }
+                while (leases is null && await EntryLockBypass.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
+                    leases = await TryLeasesWithoutWaitingAsync(call, count, cancellationToken);
             }
             catch (Exception e) when (e is CoordinationException || RetryRules.IsUnavailable(e))
             {
@@ -199,6 +196,9 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
                 _ = granted.CancelAsync();
         }
     }
+
+    private Task<Hold[]?> TryLeasesWithoutWaitingAsync(LockCall call, int count, CancellationToken cancellationToken) => WaitLimit.RunAsync(
+        _context, _path, TimeSpan.Zero, (noWait, token) => GatherAsync(call with { Limit = noWait }, count, position: null, token), cancellationToken);
 
     private async Task<Hold[]?> TryOnceAsync(LockCall call, int count, CancellationToken cancellationToken)
     {

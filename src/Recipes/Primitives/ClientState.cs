@@ -20,7 +20,7 @@ internal sealed class ClientState
 
     public Dictionary<ZnodePath, UpdateQueue> UpdateQueues { get; } = [];
 
-    public Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission> LeaseAdmissions { get; } = [];
+    public Dictionary<(ZnodePath Path, int MaxCount), EntryLockBypass> EntryLockBypasses { get; } = [];
 
     public ConcurrentDictionary<ZnodePath, object> KeptPaths { get; } = new();
 

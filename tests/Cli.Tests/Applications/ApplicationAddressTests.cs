@@ -64,7 +64,7 @@ public sealed class ApplicationAddressTests
     {
         var own = new ConnectionContext { Server = "127.0.0.1:9000", Tls = true, TlsServerName = "zk.shop.svc.cluster.local" };
 
-        Assert.Equal(expected, ApplicationServers.Update(own, earlier, generated, FirstOf(pods, Domain)).Servers.Hosts);
+        Assert.Equal(expected, ApplicationServers.Update(own, earlier, AddressRecord.Parse(generated), FirstOf(pods, Domain)).Servers.Hosts);
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class ApplicationAddressTests
     {
         var own = new ConnectionContext { Server = "127.0.0.1:9000", Tls = true };
 
-        Assert.All((string?[])[null, earlier], generated => Assert.Equal(expected, ApplicationServers.Update(own, earlier, generated, FirstOf(3, "")).Servers.Hosts));
+        Assert.All((string?[])[null, earlier], generated => Assert.Equal(expected, ApplicationServers.Update(own, earlier, AddressRecord.Parse(generated), FirstOf(3, "")).Servers.Hosts));
     }
 
     [Theory]
@@ -89,7 +89,7 @@ public sealed class ApplicationAddressTests
     {
         var own = new ConnectionContext { Server = tunnel, Tls = true, TlsServerName = "zk-1" };
 
-        Assert.Equal(expected, ApplicationServers.Update(own, earlier, earlier, FirstOf(members, "")).Servers.Hosts);
+        Assert.Equal(expected, ApplicationServers.Update(own, earlier, AddressRecord.Parse(earlier), FirstOf(members, "")).Servers.Hosts);
     }
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed class ApplicationAddressTests
     {
         var own = new ConnectionContext { Server = published, Tls = true, TlsServerName = serverName };
 
-        Assert.Equal(expected, ApplicationServers.Update(own, earlier, earlier, FirstOf(members, "")).Servers.Hosts);
+        Assert.Equal(expected, ApplicationServers.Update(own, earlier, AddressRecord.Parse(earlier), FirstOf(members, "")).Servers.Hosts);
     }
 
     private static EnsembleStatus FirstOf(int members, string domain) => new()

@@ -105,11 +105,16 @@ internal sealed class AttemptGate(ContenderQueue queue, AttemptGate.Key key, Dic
 
         public void EndTurn(bool isAnswered, bool isCanceled)
         {
+            if (isAnswered)
+            {
+                if (Interlocked.Decrement(ref _vacancies) == 0)
+                    _turns.Release(Callers);
+                return;
+            }
+
             // A canceled caller passes its turn on. Any other failure probably awaits every caller, so they all try at once.
-            if (!isAnswered)
-                _turns.Release(isCanceled || Interlocked.Exchange(ref _hasFailed, true) ? 1 : Callers);
-            else if (Interlocked.Decrement(ref _vacancies) == 0)
-                _turns.Release(Callers);
+            bool isFirstFailure = !isCanceled && !Interlocked.Exchange(ref _hasFailed, true);
+            _turns.Release(isFirstFailure ? Callers : 1);
         }
     }
 }

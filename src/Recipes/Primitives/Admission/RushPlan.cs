@@ -51,8 +51,10 @@ internal sealed class RushPlan(LinkedList<LocalWaiter> waiters)
         if (!isRush || _isGroupFull || !IsNearFront(waiter))
             return false;
 
-        _isGroupFull = ++_inOvertime == OvertimeWaiters;
-        return waiter.IsInOvertime = true;
+        waiter.IsInOvertime = true;
+        _inOvertime++;
+        _isGroupFull = _inOvertime == OvertimeWaiters;
+        return true;
     }
 
     private bool IsNearFront(LocalWaiter waiter) => waiters.Where(static other => !other.HasTimedOut).Take(OvertimeWaiters).Contains(waiter);

@@ -14,7 +14,7 @@ namespace Coordination.Recipes;
 /// Admission only lets a waiter try. The position of its lease znode still decides whether it gets the lease, and a waiter that is never
 /// admitted still reaches the entry lock. A stale or failed read here therefore costs only time.
 /// </remarks>
-internal sealed class LeaseAdmission
+internal sealed class EntryLockBypass
 {
     // Reading one znode costs about as much as listing this many children.
     private const int NamesPerRead = 8;
@@ -34,7 +34,7 @@ internal sealed class LeaseAdmission
     private LinkedList<string> _queue = new();
     private volatile bool _isBlocked;
 
-    private LeaseAdmission(ICoordinationClient client, ZnodePath path, int maxCount, object gate) =>
+    private EntryLockBypass(ICoordinationClient client, ZnodePath path, int maxCount, object gate) =>
         (_client, _entryLock, _leases, _maxCount, _gate) = (client, path / "locks", path / "leases", maxCount, gate);
 
     /// <summary>Returns the znode name prefix (before <c>lock-</c>) that encodes how many leases a waiter needs.</summary>
@@ -46,8 +46,8 @@ internal sealed class LeaseAdmission
         ICoordinationClient client, ZnodePath path, int maxCount, string name, CancellationToken cancellationToken)
     {
         var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Dictionary<(ZnodePath, int), LeaseAdmission> all = ClientState.Of(client).LeaseAdmissions;
-        LeaseAdmission? admission;
+        Dictionary<(ZnodePath, int), EntryLockBypass> all = ClientState.Of(client).EntryLockBypasses;
+        EntryLockBypass? admission;
         bool isNew;
         lock (all)
         {
