@@ -23,7 +23,7 @@ internal sealed class RequestLocks
     private CancellationTokenSource? _bindingSource;
     private LockScope? _scope;
     private bool _isUnavailable;
-    private HttpResponse? _response;
+    private EventStreamWatch? _streamWatch;
 
     /// <summary>The handle of the lock that was declared last, while the request holds it.</summary>
     public IDistributedLockHandle? Handle { get; private set; }
@@ -125,8 +125,8 @@ internal sealed class RequestLocks
         }
 
         ThrowIfLost();
-        if (work is { Kind: LockWorkKind.Request })
-            WatchForEventStream(context.Response);
+        if (work is { Kind: LockWorkKind.Request } && _scope is not null)
+            _streamWatch ??= new(context.Response, _scope, context.RequestServices.GetCoordinationRecipeClock());
         Handle = _held[required[^1].Name];
         return null;
     }
@@ -178,25 +178,6 @@ internal sealed class RequestLocks
     private static ProblemHttpResult Problem(int status, string title, string detail) =>
         TypedResults.Problem(detail, statusCode: status, title: title);
 
-    /// <summary>A client need not announce that it expects an event stream, so the response decides.</summary>
-    private void WatchForEventStream(HttpResponse response)
-    {
-        _response = response;
-        if (!response.HasStarted)
-            response.OnStarting(static locks => ((RequestLocks)locks).OnResponseStartingAsync(), this);
-    }
-
-    private Task OnResponseStartingAsync()
-    {
-        if (RequestWork.IsEventStream(_response!.ContentType))
-        {
-            foreach (HoldHandle handle in _held.Values.OfType<HoldHandle>())
-                _ = RequestWork.RecordStreamAsync(handle.Hold);
-        }
-
-        return Task.CompletedTask;
-    }
-
     private void Link(HttpContext context, IDistributedLockHandle handle)
     {
         CancellationTokenSource linked = handle.CreateLinkedTokenSource(context.RequestAborted);
@@ -208,6 +189,8 @@ internal sealed class RequestLocks
     private Task ReleaseAsync()
     {
         Handle = null;
+        _streamWatch?.Dispose();
+        _streamWatch = null;
         while (_links.TryPop(out IDisposable? link))
             link.Dispose();
         Task release = Task.WhenAll(_held.Values.Select(static handle => handle.DisposeAsync().AsTask()));

@@ -39,8 +39,8 @@ public sealed class CoordinationDashboardOptions
     public bool TrustLoopback { get; set; }
 
     /// <summary>
-    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to edit znodes, control jobs and ask lock holders
-    /// to release. If it is <see langword="null"/>, the dashboard is read-only.
+    /// Gets or sets the name of the authorization policy that a viewer must also satisfy to edit znodes, control jobs, ask lock holders
+    /// to release and break locks. If it is <see langword="null"/>, the dashboard is read-only.
     /// </summary>
     public string? WritePolicy { get; set; }
 

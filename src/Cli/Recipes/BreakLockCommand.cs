@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Coordination.Protocol;
@@ -13,7 +15,11 @@ internal sealed class BreakLockCommand : CliCommand
     private const int MaxShown = 20;
 
     private readonly Argument<string> _path = new("path") { Description = "The lock's path, as 'coordination locks' shows it." };
-    private readonly Option<long?> _token = new("--token") { Description = "The holder's fencing token, as 'coordination locks' shows it." };
+    private readonly Option<long?> _token = new("--token")
+    {
+        Description = "The holder's fencing token, as 'coordination locks' shows it.",
+        CustomParser = ParseToken,
+    };
 
     public BreakLockCommand()
         : base(
@@ -39,8 +45,19 @@ internal sealed class BreakLockCommand : CliCommand
             throw CliException.Usage("--yes needs --token, so that only the holder that you saw is removed. 'coordination locks' shows the token.");
 
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
-        LockContender holder = Choose(call, path, await FindHoldersAsync(client, path, cancellationToken), token);
+        LockContender[] holders = await FindHoldersAsync(client, path, cancellationToken);
+        if (holders.Length == 0)
+            throw NotHeld(path, call.Get(_path));
+
+        LockContender holder = Choose(call, path, holders, token);
         Show(call, holder);
+        if (token is null && !call.Terminal.IsInputTerminal)
+        {
+            throw new CliException(
+                ExitCodes.Declined,
+                $"Standard input is not a terminal, so pass '--token {ContenderFormat.Token(holder.FencingToken)} --yes' to confirm. Nothing was changed.");
+        }
+
         await call.ConfirmConsequencesAsync([LockBreaker.Warning], $"Break the lock {path}?", cancellationToken);
         if (!await LockBreaker.BreakAsync(client, holder.Path, holder.FencingToken, cancellationToken))
             throw Gone(path, holder.FencingToken);
@@ -49,6 +66,15 @@ internal sealed class BreakLockCommand : CliCommand
             new { Path = path, Holder = ContenderFormat.Json(holder) },
             $"Removed the holder with fencing token {ContenderFormat.Token(holder.FencingToken)} from {path}.");
         return ExitCodes.Success;
+    }
+
+    private static long? ParseToken(ArgumentResult result)
+    {
+        if (long.TryParse(result.Tokens[0].Value, NumberStyles.Integer, CultureInfo.InvariantCulture, out long token))
+            return token;
+
+        result.AddError($"--token needs the decimal number that 'coordination locks' shows, but is '{result.Tokens[0].Value}'.");
+        return null;
     }
 
     private static async Task<LockContender[]> FindHoldersAsync(CoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
@@ -61,8 +87,6 @@ internal sealed class BreakLockCommand : CliCommand
 
     private static LockContender Choose(Invocation call, ZnodePath path, LockContender[] holders, long? token)
     {
-        if (holders.Length == 0)
-            throw new CliException(ExitCodes.NotFound, $"No lock is held at {path}. 'coordination locks' shows the paths of those that are.");
         if (token is { } wanted)
             return Array.Find(holders, holder => holder.FencingToken == wanted) ?? throw Gone(path, wanted);
         if (holders is [var only])
@@ -73,9 +97,13 @@ internal sealed class BreakLockCommand : CliCommand
         throw CliException.Usage($"{path} has {Formats.Count(holders.Length, "holder")}. Choose one with --token. Nothing was changed.");
     }
 
-    private static void Show(Invocation call, LockContender holder) => call.Output.Note(
-        $"Holder with fencing token {ContenderFormat.Token(holder.FencingToken)}, queued {ContenderFormat.SinceQueued(holder)} ago: "
-        + string.Join(", ", ContenderFormat.Owner(holder)));
+    private static void Show(Invocation call, LockContender holder) => call.Output.Note($"Holder: {string.Join(", ", ContenderFormat.Lines(holder))}");
+
+    private static CliException NotHeld(ZnodePath path, string given)
+    {
+        string hint = given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /locks/{given}." : "";
+        return new(ExitCodes.NotFound, $"No lock is held at {path}.{hint} 'coordination locks' shows the paths of those that are held.");
+    }
 
     private static CliException Gone(ZnodePath path, long token) =>
         new(ExitCodes.Conflict, $"{path} has no holder with fencing token {ContenderFormat.Token(token)} now. Nothing was changed.");

@@ -16,15 +16,21 @@ internal static class ContenderFormat
 
     public static string SinceQueued(LockContender contender) => Formats.Duration(DateTimeOffset.UtcNow - contender.Since);
 
-    /// <summary>Describes the owner of a readable znode in a few short lines.</summary>
-    public static IEnumerable<string> Owner(LockContender contender)
+    /// <summary>Describes a contender in lines that are short enough for a terminal.</summary>
+    public static IEnumerable<string> Lines(LockContender contender)
     {
-        yield return $"{contender.Identity} {contender.Application}".Trim();
-        if (contender.Work is { } work)
-            yield return work.ToString();
+        if (contender.FencingToken == 0)
+        {
+            yield return "(no permission)";
+            yield break;
+        }
+
+        string owner = $"{contender.Identity} {contender.Application}".Trim();
+        string?[] facts = [owner is "" ? "(no identity)" : owner, contender.Work?.ToString(), contender.IsReleaseRequested ? "asked to release" : null];
+        yield return string.Join(", ", facts.OfType<string>());
+        yield return $"fencing token {Token(contender.FencingToken)}, queued {SinceQueued(contender)} ago, session {Formats.Hex(contender.SessionId)}";
         if (contender.TraceId is { } trace)
             yield return $"trace {trace}";
-        yield return $"session {Formats.Hex(contender.SessionId)}";
     }
 
     public static string?[] Cells(LockContender contender) => contender.FencingToken == 0

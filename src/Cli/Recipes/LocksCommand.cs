@@ -22,40 +22,38 @@ internal sealed class LocksCommand() : ScanCommand(
             Holders = found.Holders.Select(ContenderFormat.Json),
             Waiters = found.Waiters.Select(ContenderFormat.Json),
         }),
-        ["Lock", "Kind", "State", .. ContenderFormat.Headers, "Application", "Work", "Trace"],
+        ["Lock", "Kind", "State", .. ContenderFormat.Headers[..^2], "Application", "Work", "Trace", "Release", .. ContenderFormat.Headers[^2..]],
         [.. report.Locks.SelectMany(static found => found.Contenders, Row)])
     {
-        ForTerminal = (
-            ["Lock", "Kind", "State", "Client", "Since queued", "Fencing token"],
-            [.. report.Locks.SelectMany(static found => found.Contenders.SelectMany(contender => NarrowRows(found, contender)))]),
+        ForTerminal = report.Locks.SelectMany(Lines),
     };
 
-    private static string?[] Row(LockDescription found, LockContender contender) =>
-        [.. Position(found, contender), .. ContenderFormat.Cells(contender), contender.Application, contender.Work?.ToString(), contender.TraceId];
-
-    /// <summary>Uses several rows for one contender, because a terminal would wrap the token and the trace ID in one wide row.</summary>
-    private static IEnumerable<string?[]> NarrowRows(LockDescription found, LockContender contender)
+    /// <summary>Cells that can be empty or contain spaces are in the middle, because scripts count the others from either end.</summary>
+    private static string?[] Row(LockDescription found, LockContender contender)
     {
-        if (contender.FencingToken == 0)
-            return [[.. Position(found, contender), "(no permission)", null, null]];
-
-        string[] owner = [.. ContenderFormat.Owner(contender)];
+        string?[] cells = ContenderFormat.Cells(contender);
         return
         [
-            [.. Position(found, contender), owner[0], ContenderFormat.SinceQueued(contender), ContenderFormat.Token(contender.FencingToken)],
-            .. owner.Skip(1).Select(static string?[] (line) => [null, null, null, line, null, null]),
+            found.Path.Value, KindOf(found, contender), StateOf(contender), .. cells[..^2],
+            contender.Application, contender.Work?.ToString(), contender.TraceId, contender.IsReleaseRequested ? "requested" : null,
+            .. cells[^2..],
         ];
     }
 
-    private static string[] Position(LockDescription found, LockContender contender)
+    /// <summary>Uses no table, because its columns would break the path, the token and the trace ID, which the user must copy.</summary>
+    private static IEnumerable<string> Lines(LockDescription found) =>
+    [
+        found.Path.Value,
+        .. found.Contenders.SelectMany(contender => ContenderFormat.Lines(contender)
+            .Select((line, index) => index == 0 ? $"  {StateOf(contender)} ({KindOf(found, contender)}): {line}" : $"    {line}")),
+    ];
+
+    private static string StateOf(LockContender contender) => contender.IsHolder ? "holder" : "waiter";
+
+    private static string KindOf(LockDescription found, LockContender contender) => found.Kind switch
     {
-        string kind = found.Kind switch
-        {
-            RecipeKind.ReaderWriterLock => contender.Mode == LockMode.Shared ? "read" : "write",
-            RecipeKind.Semaphore => "semaphore",
-            _ => "mutex",
-        };
-        string state = contender.IsHolder ? "holder" : "waiter";
-        return [found.Path.Value, kind, contender.IsReleaseRequested ? $"{state} (asked to release)" : state];
-    }
+        RecipeKind.ReaderWriterLock => contender.Mode == LockMode.Shared ? "read" : "write",
+        RecipeKind.Semaphore => "semaphore",
+        _ => "mutex",
+    };
 }

@@ -50,8 +50,8 @@ internal abstract class ScanCommand : CliCommand
         Listing listing = List(report);
         if (call.Json)
             call.Output.Json(listing.Json);
-        else if (listing.Rows.Count > 0 && call.Terminal.IsOutputTerminal && listing.ForTerminal is var (headers, rows))
-            call.Output.Table(headers, rows);
+        else if (listing.Rows.Count > 0 && call.Terminal.IsOutputTerminal && listing.ForTerminal is { } lines)
+            call.Output.Lines(lines);
         else if (listing.Rows.Count > 0)
             call.Output.Table(listing.Headers, listing.Rows);
         else if (report.Skipped.Count > 0)
@@ -87,7 +87,7 @@ internal abstract class ScanCommand : CliCommand
 
     protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows)
     {
-        /// <summary>A narrower table to show on a terminal, or null.</summary>
-        public (string[] Headers, IReadOnlyList<string?[]> Rows)? ForTerminal { get; init; }
+        /// <summary>The lines to show on a terminal instead of the table, or null.</summary>
+        public IEnumerable<string>? ForTerminal { get; init; }
     }
 }

@@ -26,7 +26,10 @@ internal sealed class UiCommand : CliCommand
         DefaultValueFactory = static _ => DefaultPort,
     };
 
-    private readonly Option<bool> _allowWrites = new("--allow-writes") { Description = "Allow editing znodes, controlling jobs and asking lock holders to release." };
+    private readonly Option<bool> _allowWrites = new("--allow-writes")
+    {
+        Description = "Allow editing znodes, controlling jobs, asking lock holders to release and breaking locks.",
+    };
 
     private readonly Option<bool> _noToken = new("--no-token")
     {

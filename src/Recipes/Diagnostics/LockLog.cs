@@ -8,7 +8,7 @@ internal static partial class LockLog
 {
     [LoggerMessage(3011, LogLevel.Error,
         "{Path} exceeded its maximum hold time of {MaximumHoldTime}, so its work was canceled. The lock stays held until the work ends. "
-        + "If it does not end, restart this process.")]
+        + "If it does not end, restart this process, or see 'A lock is stuck' in docs/recipes/locks.md.")]
     public static partial void HoldTimeExceeded(this ILogger logger, ZnodePath path, TimeSpan maximumHoldTime);
 
     [LoggerMessage(3012, LogLevel.Warning,

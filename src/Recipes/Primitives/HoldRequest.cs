@@ -82,6 +82,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 throw new OperationCanceledException(cancellationToken);
             if (outcome == WaitOutcome.Behind && holder is not null)
                 ClientState.Of(context.Client).HolderReport.TimedOut(context, Queue, arrival.Contender, holder, call.Limit.Length);
+            if (hold is not null)
+                LockScope.Acquired(hold);
             if (hold is not null || outcome == WaitOutcome.Behind)
             {
                 permit.HasAcquired = hold is not null;

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Names a contender's work at the end of its data, as in <c>_c_request=GET%20%2Forders;timeout=5000;limit=60000</c>. The marker has no
+/// Names a contender's work at the end of its data, as in <c>_c_request=GET%20/orders/{id};timeout=5000;limit=60000</c>. The marker has no
 /// spaces and starts with <c>_c_</c>, because earlier releases ignore exactly one such word.
 /// </summary>
 internal sealed class WorkMarker(LockWorkKind kind, string name)
@@ -16,7 +16,7 @@ internal sealed class WorkMarker(LockWorkKind kind, string name)
     private const string TimeoutField = ";timeout=";
     private const string LimitField = ";limit=";
 
-    private readonly string _text = PrefixOf(kind) + Uri.EscapeDataString(name.AsSpan(0, Math.Min(name.Length, MaxNameLength)));
+    private readonly string _text = PrefixOf(kind) + Escape(name);
 
     public LockWorkKind Kind => kind;
 
@@ -68,6 +68,13 @@ internal sealed class WorkMarker(LockWorkKind kind, string name)
         LockWorkKind.Stream => StreamPrefix,
         _ => JobPrefix,
     };
+
+    /// <summary>Percent-encodes a name, except the characters of a route template, which keeps the data short and readable.</summary>
+    private static string Escape(string name) => Uri.EscapeDataString(name.AsSpan(0, Math.Min(name.Length, MaxNameLength)))
+        .Replace("%2F", "/", StringComparison.Ordinal)
+        .Replace("%7B", "{", StringComparison.Ordinal)
+        .Replace("%7D", "}", StringComparison.Ordinal)
+        .Replace("%3A", ":", StringComparison.Ordinal);
 
     private static void WriteField(ref DefaultInterpolatedStringHandler text, string field, TimeSpan duration)
     {

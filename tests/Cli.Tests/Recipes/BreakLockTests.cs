@@ -30,13 +30,14 @@ public sealed class BreakLockTests : IAsyncLifetime
         _tool.IsTerminal = true;
         string narrow = (await _tool.SucceedAsync("locks")).Output;
 
-        Assert.Contains("holder (asked to release)  web-1/412", lines[1], StringComparison.Ordinal);
-        Assert.EndsWith($@"Shop         POST /shows/{{id}}\x1b  {Trace}", lines[1], StringComparison.Ordinal);
+        Assert.StartsWith($"{Lock}  mutex  holder  web-1/412", lines[1], StringComparison.Ordinal);
+        Assert.Contains($@"Shop         POST /shows/{{id}}\x1b  {Trace}  requested", lines[1], StringComparison.Ordinal);
+        Assert.EndsWith($" {TokenOf(znode)}", lines[1], StringComparison.Ordinal);
         Assert.Equal(
             ["web-1/412", "Shop", "POST /shows/{id}\u001b", Trace, "True"],
             ((string[])["identity", "application", "work", "traceId", "releaseRequested"]).Select(name => holder.GetProperty(name).ToString()));
         Assert.All(
-            ["Since queued", "web-1/412 Shop", @"POST /shows/{id}\x1b", Trace, $" {TokenOf(znode)} "],
+            [$"{Lock}\n", @"holder (mutex): web-1/412 Shop, POST /shows/{id}\x1b, asked to release", $"trace {Trace}\n", $"token {TokenOf(znode)}, queued"],
             text => Assert.Contains(text, narrow, StringComparison.Ordinal));
     }
 
@@ -68,7 +69,10 @@ public sealed class BreakLockTests : IAsyncLifetime
         (await _tool.RunAsync("break-lock", Lock, "--yes")).Expect(ExitCodes.Usage, "--yes needs --token");
         (await _tool.RunAsync("break-lock", Lock, "--yes", "--token", TokenOf(waiter))).Expect(ExitCodes.Conflict);
         (await _tool.RunAsync("break-lock", "/locks/shows")).Expect(ExitCodes.NotFound, "'coordination locks'");
-        (await _tool.RunAsync("break-lock", Lock)).Expect(ExitCodes.Declined, $@"web-1/412 Shop, POST /shows/{{id}}\x1b, trace {Trace}");
+        (await _tool.RunAsync("break-lock", "shows/7")).Expect(ExitCodes.NotFound, $"try {Lock}");
+        (await _tool.RunAsync("break-lock", Lock, "--token", "--yes")).Expect(ExitCodes.Usage, "needs the decimal number");
+        (await _tool.RunAsync("break-lock", Lock)).Expect(ExitCodes.Declined, @"web-1/412 Shop, POST /shows/{id}\x1b")
+            .Expect(ExitCodes.Declined, $"'--token {TokenOf(holder)} --yes'");
         _tool.IsTerminal = true;
         (await _tool.WithInput("n\n").RunAsync("break-lock", Lock)).Expect(ExitCodes.Declined, "other libraries are not told");
         Assert.NotNull(await _tool.Client.ExistsAsync(holder.Path));

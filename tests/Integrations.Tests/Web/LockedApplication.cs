@@ -33,6 +33,9 @@ public sealed class LockedApplication : IAsyncLifetime
     /// <summary>A second client with its own session, under the application's chroot.</summary>
     public CoordinationClient Other { get; private set; } = null!;
 
+    /// <summary>Changes the services before the application is built.</summary>
+    public Action<IServiceCollection>? Configure { get; set; }
+
     public IServiceProvider Services => _app.Services;
 
     public static WebApplicationBuilder NewBuilder()
@@ -54,6 +57,7 @@ public sealed class LockedApplication : IAsyncLifetime
         builder.Services.AddRouting().AddControllers().AddApplicationPart(typeof(OrdersController).Assembly);
         builder.Services.AddEndpointsApiExplorer();
         builder.Logging.AddFakeLogging();
+        Configure?.Invoke(builder.Services);
         _app = builder.Build();
         Map(_app.MapGroup("/api"));
         _app.MapControllers();
@@ -90,6 +94,8 @@ public sealed class LockedApplication : IAsyncLifetime
             await response.Body.FlushAsync();
             await gate.PassAsync(handle, default);
         });
+        orders.MapGet("/quiet-events", static (int id, HandlerGate gate, IDistributedLockHandle handle, CancellationToken ct) =>
+            Results.ServerSentEvents(gate.StreamLateAsync(handle, ct)));
         orders.MapGet("/by-hand", static (int id, HandlerGate gate, IDistributedLockHandle handle, IDistributedLockProvider locks) =>
             locks.RunAsync("by-hand", ct => gate.PassAsync(handle, ct)));
         api.MapGet("/names", static (string? name) => name).RequireLock("names/{name}", TimeSpan.Zero);
@@ -118,6 +124,11 @@ public sealed class HandlerGate
         Entered.SetResult(handle);
         await Opened.Task.WaitAsync(Hang.Limit, cancellationToken);
         return "done";
+    }
+
+    public async IAsyncEnumerable<string> StreamLateAsync(IDistributedLockHandle handle, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        yield return await PassAsync(handle, cancellationToken);
     }
 
     public async IAsyncEnumerable<string> StreamAsync(IDistributedLockHandle handle, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -12,23 +12,36 @@ internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
     private readonly object? _holder = holder;
     private LockScope? _outer = outer;
     private Hold? _hold;
+    private Hold? _acquired;
 
     /// <summary>The work of the innermost scope that names one.</summary>
-    public static WorkMarker? CurrentWork
+    public static WorkMarker? CurrentWork => OfWork?.Work;
+
+    public WorkMarker? Work { get; set; }
+
+    /// <summary>The holds that were added to this scope.</summary>
+    public IEnumerable<Hold> Holds
     {
         get
         {
-            for (LockScope? scope = Current.Value; scope is not null; scope = scope._outer)
+            for (LockScope? scope = this; scope is not null && scope._holder == _holder; scope = scope._outer)
             {
-                if (scope.Work is { } work)
-                    return work;
+                if (scope._hold is { } hold)
+                    yield return hold;
             }
-
-            return null;
         }
     }
 
-    public WorkMarker? Work { get; set; }
+    private static LockScope? OfWork
+    {
+        get
+        {
+            LockScope? scope = Current.Value;
+            while (scope is { Work: null })
+                scope = scope._outer;
+            return scope;
+        }
+    }
 
     /// <summary>Begins a scope for the rest of the calling async method. The holder's text names it in the warning.</summary>
     public static LockScope Enter(object? holder) => Current.Value = new(holder, Current.Value);
@@ -42,17 +55,26 @@ internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
         }
     }
 
+    /// <summary>Tells a request's scope about its new hold, which an application's own provider may hide inside another handle.</summary>
+    public static void Acquired(Hold hold)
+    {
+        if (OfWork is { Work.Kind: LockWorkKind.Request } scope)
+            scope._acquired = hold;
+    }
+
     public void Add(IDistributedLockHandle handle)
     {
         if (_hold is not null)
             _outer = new(_holder, _outer) { _hold = _hold };
-        _hold = (handle as HoldHandle)?.Hold;
+        _hold = (handle as HoldHandle)?.Hold ?? _acquired;
+        _acquired = null;
     }
 
     /// <summary>Drops the references, which tasks that outlive the scope would otherwise keep alive.</summary>
     public void Dispose()
     {
         _hold = null;
+        _acquired = null;
         _outer = null;
         Work = null;
     }
