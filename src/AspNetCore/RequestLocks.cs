@@ -180,7 +180,9 @@ internal sealed class RequestLocks
 
     private void Link(HttpContext context, IDistributedLockHandle handle)
     {
-        CancellationTokenSource linked = handle.CreateLinkedTokenSource(context.RequestAborted);
+        // A mocked handle returns null, because mocking libraries override default interface methods.
+        CancellationTokenSource linked = handle.CreateLinkedTokenSource(context.RequestAborted)
+            ?? CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, handle.HandleLostToken);
         _links.Push(linked);
         _links.Push(handle.HandleLostToken.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), _bindingSource));
         context.RequestAborted = linked.Token;

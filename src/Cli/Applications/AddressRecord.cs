@@ -1,6 +1,6 @@
 namespace Coordination.Cli.Applications;
 
-/// <summary>Who chose the addresses in an application's folder.</summary>
+/// <summary>The source of the addresses in an application's folder.</summary>
 internal enum AddressOrigin
 {
     /// <summary>The folder has no record, because an earlier release wrote it.</summary>

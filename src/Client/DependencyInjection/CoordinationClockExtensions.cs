@@ -20,7 +20,7 @@ public static class CoordinationClockExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(timeProvider);
-        return services.AddSingleton(new RecipeClock(timeProvider));
+        return services.AddSingleton<IRecipeClock>(new RecipeClock(timeProvider));
     }
 
     /// <summary>Gets the clock that the recipes use. It is meant for libraries that add their own recipes.</summary>
@@ -30,8 +30,14 @@ public static class CoordinationClockExtensions
     public static TimeProvider GetCoordinationRecipeClock(this IServiceProvider services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        return services.GetService<RecipeClock>()?.Time ?? services.GetService<TimeProvider>() ?? TimeProvider.System;
+        return services.GetService<IRecipeClock>()?.Time ?? services.GetService<TimeProvider>() ?? TimeProvider.System;
     }
 
-    private sealed record RecipeClock(TimeProvider Time);
+    /// <summary>The service is an interface, because some containers build any class that is requested but not registered.</summary>
+    private interface IRecipeClock
+    {
+        TimeProvider Time { get; }
+    }
+
+    private sealed record RecipeClock(TimeProvider Time) : IRecipeClock;
 }

@@ -146,7 +146,8 @@ public static class LockRunExtensions
         IDistributedLock mutex, TimeSpan? timeout, Func<IFenced, CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        IDistributedLockHandle handle = await mutex.AcquireAsync(timeout, cancellationToken);
+        IDistributedLockHandle handle = await mutex.AcquireAsync(timeout, cancellationToken)
+            ?? throw new InvalidOperationException("The lock returned no handle. If it is a test double, make its AcquireAsync return one.");
         T result = default!;
         Exception? failure = null;
         ZnodePath? path;

@@ -1,6 +1,9 @@
 using System.ComponentModel.DataAnnotations;
+using Autofac;
 using Autofac.Extensions.DependencyInjection;
+using Autofac.Features.ResolveAnything;
 using Lamar.Microsoft.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Coordination.Frameworks.Tests;
 
@@ -58,6 +61,24 @@ public sealed class ContainerTests : ApplicationFixture
         Assert.Equal(19, App.Services.GetRequiredService<IOptions<Prices>>().Value.Vat);
         await AssertQuietAsync();
         Assert.Equal(1, runs);
+    }
+
+    [Fact]
+    public async Task An_endpoint_takes_its_lock_in_a_container_that_builds_unregistered_types()
+    {
+        await BuildAsync(Source.JsonFile, [], static builder =>
+        {
+            builder.Services.AddEmbeddedCoordinationServer();
+            builder.AddCoordination();
+            builder.Host.UseServiceProviderFactory(
+                new AutofacServiceProviderFactory(static container => container.RegisterSource(new AnyConcreteTypeNotAlreadyRegisteredSource())));
+            builder.Services.RemoveAll<TimeProvider>();
+        });
+        App.MapGet("/", static () => "done").RequireLock("orders", Hang.Limit);
+        await App.StartAsync();
+
+        Assert.Equal("done", await GetAsync("/"));
+        Assert.Equal("done", await GetAsync("/"));
     }
 
     private static IServiceCollection Use(string container, WebApplicationBuilder builder)
