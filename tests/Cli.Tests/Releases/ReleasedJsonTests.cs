@@ -5,6 +5,7 @@ using Coordination.Cli.Tests.Applications;
 using Coordination.Cli.Tests.Authorities;
 using Coordination.Cli.Tests.Ensembles;
 using Coordination.Cli.Tests.Recipes;
+using Coordination.Client;
 using Coordination.Server;
 using Coordination.Server.Tests.Releases;
 using Coordination.Testing;
@@ -109,6 +110,13 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunUntilAsync("config watch --root /config", "}\n");
         await RunUntilAsync("watch /in-log/multi --initial", "}\n");
         await RunUntilAsync("ui --port 0", "}\n");
+
+        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
+        Znode holder = await client.CreateAsync(
+            "/stuck/_c_a-lock-",
+            "web-1/412 application=Shop 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01 _c_job=report"u8.ToArray(),
+            new() { Kind = CreateKind.EphemeralSequential, CreateParents = true });
+        await RunAsync("locks /stuck", FormattableString.Invariant($"break-lock /stuck --token {holder.Stat.Czxid} --yes"));
     }
 
     private async Task RunEnsembleCommandsAsync()
