@@ -33,7 +33,7 @@ internal sealed class Partitioner : IPartitioner
         ArgumentNullException.ThrowIfNull(work);
         await LeaveContext.Now();
         var shares = new Dictionary<string, Share>(StringComparer.Ordinal);
-        var ending = new List<Task>();
+        var ending = new Dictionary<string, Task>(StringComparer.Ordinal);
         IPersistentNode member = _group.Join();
         try
         {
@@ -52,33 +52,41 @@ internal sealed class Partitioner : IPartitioner
         }
         finally
         {
-            foreach (Share share in shares.Values)
-                ending.Add(share.DisposeAsync().AsTask());
+            foreach ((string name, Share share) in shares)
+                ending[name] = share.DisposeAsync().AsTask();
 
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
             await member.DisposeAsync();
-            await Task.WhenAll(ending);
+            await Task.WhenAll(ending.Values);
         }
     }
 
     private void Divide(
-        ImmutableHashSet<string> owned, Dictionary<string, Share> shares, List<Task> ending, Func<Partition, CancellationToken, Task> work)
+        ImmutableHashSet<string> owned, Dictionary<string, Share> shares, Dictionary<string, Task> ending,
+        Func<Partition, CancellationToken, Task> work)
     {
-        ending.RemoveAll(static task => task.IsCompleted);
         foreach ((string name, DistributedLock guard) in _partitions)
         {
             bool isOwned = owned.Contains(name);
             if (isOwned == shares.ContainsKey(name))
                 continue;
             if (isOwned)
-                shares.Add(name, new(token => OwnAsync(name, guard, work, token)));
+            {
+                Task earlier = ending.GetValueOrDefault(name, Task.CompletedTask);
+                shares.Add(name, new(token => OwnAsync(name, guard, work, earlier, token)));
+            }
             else if (shares.Remove(name, out Share? share))
-                ending.Add(share.DisposeAsync().AsTask());
+            {
+                ending[name] = share.DisposeAsync().AsTask();
+            }
         }
     }
 
-    private async Task OwnAsync(string name, DistributedLock guard, Func<Partition, CancellationToken, Task> work, CancellationToken ended)
+    private async Task OwnAsync(
+        string name, DistributedLock guard, Func<Partition, CancellationToken, Task> work, Task earlier, CancellationToken ended)
     {
+        // After a lost session, the lock is free although this process may still be stopping its earlier work on the partition.
+        await earlier.ConfigureAwait(RetryRules.NoThrow);
         while (!ended.IsCancellationRequested)
         {
             try

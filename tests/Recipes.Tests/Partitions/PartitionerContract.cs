@@ -66,6 +66,49 @@ public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContrac
     }
 
     [Fact]
+    public async Task A_partition_that_returns_to_a_member_waits_for_its_earlier_work_although_the_lock_is_free()
+    {
+        // The work of the even partitions is slow to stop.
+        string[] names = [.. Enumerable.Range(0, 64).Select(static i => $"{(i % 2 == 0 ? "even" : "odd")}{i}")];
+        ConcurrentDictionary<string, int> runs = new(StringComparer.Ordinal);
+        ConcurrentDictionary<string, IFenced> stopping = new(StringComparer.Ordinal);
+        var mayStop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        static bool IsEven(string name) => name.StartsWith("even", StringComparison.Ordinal);
+        using var end = new CancellationTokenSource();
+        Task running = _one.CreatePartitioner(Path, names).RunAsync(WorkAsync, end.Token);
+        await RecipeFixture.UntilAsync(() => runs.Count == names.Length, "one member owns all");
+
+        await using (_two.CreateGroup(Path + "/members").Join())
+        {
+            await RecipeFixture.UntilAsync(() => stopping.Keys.Any(IsEven) && !stopping.Keys.All(IsEven), "some partitions have moved");
+            foreach ((_, IFenced hold) in stopping.Where(static pair => IsEven(pair.Key)))
+            {
+                await _two.DeleteAsync(hold.HolderPath!.Value);
+                await RecipeFixture.UntilCancelledAsync(hold.HandleLostToken);
+            }
+        }
+
+        await RecipeFixture.UntilAsync(() => stopping.Keys.All(name => IsEven(name) || runs[name] > 1), "the odd partitions are back");
+        mayStop.SetResult();
+        await RecipeFixture.UntilAsync(() => stopping.Keys.All(name => runs[name] > 1), "all partitions are back");
+        await end.CancelAsync();
+        await running.WaitAsync(Hang.Limit);
+        Assert.Empty(_overlaps);
+
+        async Task WorkAsync(Partition partition, CancellationToken token)
+        {
+            if (!_owners.TryAdd(partition.Name, "one"))
+                _overlaps.Enqueue(partition.Name);
+            runs.AddOrUpdate(partition.Name, 1, static (_, count) => count + 1);
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping[partition.Name] = partition.Hold;
+            if (IsEven(partition.Name))
+                await mayStop.Task;
+            _owners.TryRemove(partition.Name, out _);
+        }
+    }
+
+    [Fact]
     public async Task Partition_locks_use_the_configured_identity()
     {
         using var end = new CancellationTokenSource();
