@@ -157,6 +157,7 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
 
     private void ExpireAbandonedWriters()
     {
+        // The order does not matter, because each session expires on its own.
         foreach (long id in _abandonedWriters)
         {
             if (!TryGet(id, out Session? session))
