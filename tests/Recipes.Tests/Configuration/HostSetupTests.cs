@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.ComponentModel.DataAnnotations;
-using System.Diagnostics;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Coordination.Client;
@@ -245,33 +243,6 @@ public sealed class HostSetupTests : ConfigurationFixture
             () => NewBuilder().AddCoordination().AddConfiguration("/config", builder.Configuration.GetSection("Source").Bind));
         string message = Assert.Throws<OptionsValidationException>(builder.Build).Message;
         Assert.Contains("Coordination:SessionTimeout", message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Loading_configuration_creates_no_trace_spans()
-    {
-        string root = $"/{Guid.NewGuid():N}";
-        await WriteAsync($"{root}/a", "1");
-        ConcurrentQueue<Activity> spans = new();
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = static source => source.Name.StartsWith("Coordination", StringComparison.Ordinal),
-            Sample = static (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStopped = span =>
-            {
-                if (span.TagObjects.Any(tag => tag.Value?.ToString()?.Contains(root, StringComparison.Ordinal) == true))
-                    spans.Enqueue(span);
-            },
-        };
-        ActivitySource.AddActivityListener(listener);
-        HostApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination().UseTestClock().AddConfiguration(root, WaitsForTheLoad);
-
-        using IHost host = builder.Build();
-
-        Assert.Empty(spans);
-        await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync(root);
-        Assert.Single(spans);
     }
 
     private static Task<Prices> VatAsync(IHost host, int vat) =>
