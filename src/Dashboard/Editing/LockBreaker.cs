@@ -9,7 +9,7 @@ internal static class LockBreaker
     public const string Warning =
         "The holder's work may continue and overlap the next holder's, unless its writes are fenced. Holders from other libraries are not told.";
 
-    /// <returns>False if that holder is gone.</returns>
+    /// <returns>False if that holder is gone, and nothing was changed.</returns>
     public static async Task<bool> BreakAsync(ICoordinationClient client, ZnodePath holder, long fencingToken, CancellationToken cancellationToken)
     {
         await client.SyncAsync(holder, cancellationToken);
@@ -21,8 +21,8 @@ internal static class LockBreaker
                 if (holder.Name.StartsWith("_c_", StringComparison.Ordinal))
                     return await client.DeleteAsync(holder, expectedVersion: null, options: null, cancellationToken);
 
-                ZnodeStat stat = await RaiseVersionAsync(client, znode, cancellationToken);
-                return stat.Czxid == fencingToken && await client.DeleteAsync(holder, stat.Version, options: null, cancellationToken);
+                int version = await RaiseVersionAsync(client, znode, cancellationToken);
+                return await client.DeleteAsync(holder, version, options: null, cancellationToken);
             }
             catch (Exception e) when (e is VersionMismatchException or ZnodeNotFoundException)
             {
@@ -33,19 +33,26 @@ internal static class LockBreaker
         return false;
     }
 
-    /// <summary>
-    /// A successor can get the same name, and a delete cannot check the czxid. It can check the version, which is 0 for a successor. Without
-    /// the right to write, only the read before the delete protects a successor.
-    /// </summary>
-    private static async Task<ZnodeStat> RaiseVersionAsync(ICoordinationClient client, Znode holder, CancellationToken cancellationToken)
+    /// <summary>A successor can get the same name, and a delete cannot check the czxid. It can check the version, which is 0 for a successor.</summary>
+    private static async Task<int> RaiseVersionAsync(ICoordinationClient client, Znode holder, CancellationToken cancellationToken)
     {
         try
         {
-            return await client.SetAsync(holder.Path, holder.Data, holder.Stat.Version, cancellationToken);
+            ZnodeStat stat = await client.SetAsync(holder.Path, holder.Data, holder.Stat.Version, cancellationToken);
+            return stat.Czxid == holder.Stat.Czxid ? stat.Version : throw ReplacedDuringWrite(holder.Path);
         }
-        catch (AccessDeniedException)
+        catch (AccessDeniedException e)
         {
-            return await client.ExistsAsync(holder.Path, cancellationToken) ?? default;
+            throw new CoordinationException(
+                ErrorCode.NoAuth,
+                $"Breaking this lock needs permission to write {holder.Path}, because the next holder can get the same name. Nothing was changed.",
+                holder.Path,
+                e);
         }
     }
+
+    private static CoordinationException ReplacedDuringWrite(ZnodePath holder) => new(
+        ErrorCode.BadVersion,
+        $"Another holder has just taken over {holder}. It keeps the lock, but its znode now has the previous holder's data.",
+        holder);
 }

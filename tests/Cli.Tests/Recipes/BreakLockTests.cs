@@ -96,6 +96,21 @@ public sealed class BreakLockTests : IAsyncLifetime
         Assert.Equal([first.Path.Name], (await _tool.Client.GetChildrenAsync(Lock + parent)).Names);
     }
 
+    [Theory]
+    [InlineData("_c_0b0f2f5e-6f0e-4c0e-9d55-3a1d6f7b8c90-lock-", ExitCodes.Success, "")]
+    [InlineData("lock-", ExitCodes.AccessDenied, "permission to write")]
+    [InlineData("0b0f2f5e6f0e4c0e9d553a1d6f7b8c90__lock__", ExitCodes.AccessDenied, "permission to write")]
+    public async Task Without_permission_to_write_only_a_holder_whose_name_cannot_return_is_removed(string name, int exitCode, string message)
+    {
+        await _tool.Client.CreateAsync(Lock, default, new() { CreateParents = true });
+        Znode holder = await _tool.Client.CreateAsync(
+            $"{Lock}/{name}", default, new() { Kind = CreateKind.EphemeralSequential, Acl = [new(Permissions.Read, "world", "anyone")] });
+
+        (await _tool.RunAsync("break-lock", Lock, "--token", TokenOf(holder), "--yes")).Expect(exitCode, message);
+
+        Assert.Equal(exitCode == ExitCodes.Success, await _tool.Client.ExistsAsync(holder.Path) is null);
+    }
+
     private static string TokenOf(Znode znode) => FormattableString.Invariant($"{znode.Stat.Czxid}");
 
     private ValueTask<Znode> QueueAsync(string data, string parent = "", string name = "lock-") => _tool.Client.CreateAsync(

@@ -196,7 +196,16 @@ public sealed class LockTests
         Znode successor = await owner.CreateAsync(Name, default, ephemeral);
         replaced.Set();
 
-        Assert.False(await breaking.WaitAsync(Hang.Limit));
-        Assert.Equal(successor.Stat.Czxid, (await owner.ExistsAsync(Name))?.Czxid);
+        if (before == OpCode.SetData)
+        {
+            CoordinationException late = await Assert.ThrowsAsync<CoordinationException>(() => breaking.WaitAsync(Hang.Limit));
+            Assert.Contains("keeps the lock", late.Message, StringComparison.Ordinal);
+            Assert.Equal(successor.Stat.Czxid, (await owner.ExistsAsync(Name))?.Czxid);
+        }
+        else
+        {
+            Assert.False(await breaking.WaitAsync(Hang.Limit));
+            Assert.Equal(successor.Stat, await owner.ExistsAsync(Name));
+        }
     }
 }
