@@ -1,4 +1,5 @@
 global using static ExampleContext;
+global using Coordination.DistributedLockAdapter;
 global using Polly;
 
 static class ExampleContext
@@ -9,6 +10,7 @@ static class ExampleContext
     public static Task<int> SendInvoicesAsync(CancellationToken cancellationToken) => Task.FromResult(0);
     public static Task ImportCatalogAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task AppendAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
+    public static void Append(CancellationToken cancellationToken) { }
     public static Task RenderAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task RebuildIndexAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task ReplaceAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
