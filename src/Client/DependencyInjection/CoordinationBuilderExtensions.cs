@@ -87,7 +87,10 @@ public static class CoordinationBuilderExtensions
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="name">The name of the check. The default is <c>coordination</c>, or <c>coordination:key</c> for a keyed client.</param>
-    /// <param name="failureStatus">The status to report when there is no session. The default is unhealthy.</param>
+    /// <param name="failureStatus">
+    /// The status to report when there is no session or the check times out. The default is unhealthy. For a readiness probe, pass
+    /// <see cref="HealthStatus.Degraded"/>, so that an outage of the servers does not remove every replica.
+    /// </param>
     /// <param name="tags">Optional tags for filtering health checks.</param>
     /// <param name="timeout">An optional time limit for the check.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>

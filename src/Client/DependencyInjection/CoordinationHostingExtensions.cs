@@ -27,11 +27,23 @@ public sealed class CoordinationClientSettings
 public static class CoordinationHostingExtensions
 {
     /// <summary>
-    /// Registers a client for a named connection string, with a health check, tracing and metrics. Other <see cref="CoordinationOptions"/>
+    /// Registers a client for a named connection string, with a health check. Other <see cref="CoordinationOptions"/>
     /// are bound from the configuration section <c>Coordination:&lt;name&gt;</c>.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless the connection string has another name, as with Aspire.
+    /// </para>
+    /// <para>
+    /// The health check is unhealthy while the client has no session. To report another status, set
+    /// <see cref="CoordinationClientSettings.DisableHealthChecks"/> and call <see cref="CoordinationBuilderExtensions.AddHealthCheck"/>.
+    /// </para>
+    /// <para>The client emits traces and metrics. To collect them, subscribe to them, even if you use Aspire's ServiceDefaults:</para>
+    /// <code>
+    /// builder.Services.AddOpenTelemetry()
+    ///     .WithTracing(tracing => tracing.AddSource("Coordination"))
+    ///     .WithMetrics(metrics => metrics.AddMeter("Coordination"));
+    /// </code>
     /// </remarks>
     /// <param name="builder">The host application builder.</param>
     /// <param name="connectionName">The name of an entry in the <c>ConnectionStrings</c> section.</param>
@@ -76,7 +88,9 @@ public static class CoordinationHostingExtensions
         if (string.IsNullOrEmpty(settings.ConnectionString) && !hasFolder && BuildTool.Current is null)
         {
             throw new InvalidOperationException(
-                $"The connection string '{name}' is not configured. Set ConnectionStrings:{name} or Coordination:{name}:ConnectionString.");
+                $"The connection string '{name}' is not configured. Set ConnectionStrings:{name} or Coordination:{name}:ConnectionString. "
+                + "In a test with an embedded server, in the Development environment, set a placeholder on the web host builder: "
+                + $"UseSetting(\"ConnectionStrings:{name}\", \"unused\").");
         }
 
         ICoordinationBuilder client = register(builder.Services, name, options =>

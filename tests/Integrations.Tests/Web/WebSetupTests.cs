@@ -4,6 +4,7 @@ using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.ApplicationModels;
 using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.SignalR;
@@ -126,6 +127,29 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
 
         var error = Assert.Throws<ArgumentException>(() => builder.AddCoordination("zk"));
         Assert.Contains("AddCoordinationClient(\"zk\")", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("zk")]
+    public async Task The_error_for_a_missing_named_connection_string_shows_the_setting_that_an_embedded_server_needs(string? key)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = Environments.Development });
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Services.AddRoutingCore();
+        ICoordinationBuilder Register() => key is null ? builder.AddCoordinationClient("zk") : builder.AddKeyedCoordinationClient(key);
+
+        var error = Assert.Throws<InvalidOperationException>(Register);
+        Assert.Contains("""UseSetting("ConnectionStrings:zk", "unused")""", error.Message, StringComparison.Ordinal);
+
+        builder.WebHost.UseSetting("ConnectionStrings:zk", "unused");
+        Register().UseTestClock();
+        builder.Services.AddEmbeddedCoordinationServer();
+        await using WebApplication app = builder.Build();
+        Assert.Empty(app.Services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key).ConnectionString);
+        await app.StartAsync(Cancellation);
+        Assert.NotNull(await app.Services.GetRequiredKeyedService<ICoordinationClient>(key).ExistsAsync("/", Cancellation));
+        await app.StopAsync(Cancellation);
     }
 
     private WebApplication Build()
