@@ -1,18 +1,19 @@
 // A web application with a lock, a leader, live configuration and service discovery. Shop.Tests runs two instances of it.
 using Coordination.Client;
 using Coordination.Recipes;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Shop;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddCoordination()
-    .AddConfiguration("/config/shop")
+    .AddConfiguration("/config/shop", source => source.FallbackFile = builder.Configuration["FallbackFile"])
     .AddLiveOptions<Prices>("Prices")
     .AddElectedService<PriceAnnouncer>("/leaders/prices")
     .AddScheduledJob<SalesReport>("sales-report", "* * * * *")
     .AddServiceRegistration("shop")
     .AddServiceDiscovery()
-    .AddHealthCheck();
+    .AddHealthCheck(failureStatus: HealthStatus.Degraded, timeout: TimeSpan.FromSeconds(3));
 builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("http://shop")).AddServiceDiscovery();
 
 // In development, the sample runs its own server unless one is configured. Instances share locks only if they use the same server.

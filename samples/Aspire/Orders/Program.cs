@@ -1,9 +1,14 @@
 using Coordination.Recipes;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Stock.Contracts;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddTelemetry();
-builder.AddCoordinationClient("zk").AddLocks().AddServiceDiscovery().AddServiceRegistration("orders");
+builder.AddCoordinationClient("zk", settings => settings.DisableHealthChecks = true)
+    .AddHealthCheck(failureStatus: HealthStatus.Degraded, timeout: TimeSpan.FromSeconds(3))
+    .AddLocks()
+    .AddServiceDiscovery()
+    .AddServiceRegistration("orders");
 
 // There is no retry handler, so any call that fails during a restart is visible.
 builder.Services.AddGrpcClient<Inventory.InventoryClient>(options => options.Address = new("http://_grpc.stock")).AddServiceDiscovery();

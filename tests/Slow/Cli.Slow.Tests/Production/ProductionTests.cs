@@ -44,7 +44,7 @@ public sealed class ProductionTests : IAsyncDisposable
         (ProductionApplication orders, ProductionApplication billing) = await _production.StartAsync();
         Assert.Equal("19", await orders.GetAsync("/vat"));
         await _production.FollowAsync("Check the result");
-        Assert.Equal(("21", "0"), (await orders.GetAsync("/vat"), await billing.GetAsync("/vat")));
+        Assert.Equal(("21", "7"), (await orders.GetAsync("/vat"), await billing.GetAsync("/vat")));
         string locks = await _production.FollowAsync("Give people access");
         Assert.Contains("/apps/orders/locks/ledger", locks, StringComparison.Ordinal);
         Assert.Contains("/apps/billing/locks/ledger", locks, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 global using Aspire.Hosting;
+global using Microsoft.Extensions.Diagnostics.HealthChecks;
 global using static ExampleContext;
 
 static class ExampleContext

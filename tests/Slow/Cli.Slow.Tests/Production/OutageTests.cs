@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Cli.Slow.Tests.Production;
+
+/// <summary>Takes the manual's programs through an outage that is longer than a session, and restarts them meanwhile.</summary>
+[Collection(nameof(Exclusive))]
+public sealed class OutageTests
+{
+    private const string WebProgram = "WebApplication.CreateBuilder";
+
+    // A health check that waits for a connection takes the whole ConnectTimeout, and so fails a readiness probe.
+    private static readonly TimeSpan ProbeTimeout = new CoordinationOptions().ConnectTimeout * 0.8;
+    private static readonly TimeSpan Outage = new CoordinationOptions().SessionTimeout * 1.25;
+
+    [Fact]
+    public async Task The_production_guides_applications_serve_and_restart_without_their_server()
+    {
+        await using var production = new ProductionEnsemble();
+        await production.FollowAsync("Start with one server");
+        await production.FollowAsync("Add the applications");
+        await production.FollowAsync("Deploy them");
+        string code = Block("production.md", "csharp", WebProgram);
+        await using var orders = new PageApplication(production.Directory.Combine("orders"), VariablesOf("orders"));
+        await using var billing = new PageApplication(production.Directory.Combine("billing"), VariablesOf("billing"));
+        await orders.BuildAsync(code);
+        await billing.BuildAsync(code.Replace("\"orders\"", "\"billing\"", StringComparison.Ordinal));
+        ProductionApplication[] running = await Task.WhenAll(orders.StartAsync(), billing.StartAsync());
+        await running[0].WaitForAsync("/health", "Healthy");
+        await running[0].WaitForAsync("/billing", "Healthy");
+        await production.FollowAsync("Check the result");
+
+        Assert.True(await production.Members[1].StopAsync(Hang.Limit));
+        await Task.WhenAll(OutlastSessionAsync(running[0], "/vat", "21"), OutlastSessionAsync(running[1], "/vat", "7"));
+        Assert.Equal("Degraded", await running[0].GetAsync("/billing"));
+
+        ProductionApplication[] restarted = await Task.WhenAll(orders.StartAsync(), billing.StartAsync());
+        await AssertServesAsync(restarted[0], "/vat", "21");
+        await AssertServesAsync(restarted[1], "/vat", "7");
+        await AssertServesAsync(restarted[0], "/alive", "Healthy");
+
+        await production.RestartMemberAsync(1);
+        await restarted[0].WaitForAsync("/health", "Healthy");
+        await restarted[0].WaitForAsync("/billing", "Healthy");
+        await production.SucceedAsync("config", "set", "Prices:Vat", "23", "--app", "orders", "--no-wait");
+        await restarted[0].WaitForAsync("/vat", "23");
+    }
+
+    [Fact]
+    public async Task The_Aspire_pages_project_serves_and_restarts_without_its_server()
+    {
+        using var directory = new TempDirectory("aspire-page-");
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
+        await using var stock = new PageApplication(directory.Path, new(StringComparer.Ordinal) { ["ConnectionStrings__zk"] = server.ConnectionString });
+        await stock.BuildAsync(Block("integrations/aspire.md", "csharp", WebProgram));
+        ProductionApplication running = await stock.StartAsync();
+        await running.WaitForAsync("/health", "Healthy");
+
+        await server.KillAsync();
+        await OutlastSessionAsync(running, "/", "stock");
+
+        ProductionApplication restarted = await stock.StartAsync();
+        await AssertServesAsync(restarted, "/", "stock");
+
+        await server.RestartAsync(Cancellation);
+        await restarted.WaitForAsync("/health", "Healthy");
+    }
+
+    private static async Task OutlastSessionAsync(ProductionApplication application, string path, string expected)
+    {
+        await application.WaitForAsync("/health", "Degraded");
+        var outage = Stopwatch.StartNew();
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                await AssertServesAsync(application, path, expected);
+                return outage.Elapsed > Outage;
+            },
+            () => application.Process.Output);
+    }
+
+    private static async Task AssertServesAsync(ProductionApplication application, string path, string expected)
+    {
+        Assert.Equal("Degraded", await application.GetAsync("/health").WaitAsync(ProbeTimeout, Cancellation));
+        Assert.Equal(expected, await application.GetAsync(path));
+    }
+
+    /// <summary>Returns the variables of the guide's start command, and a closed port that keeps an unresolved call away from DNS.</summary>
+    private static Dictionary<string, string?> VariablesOf(string name) => Block("production.md", "console", "dotnet Orders.dll")
+        .Replace("orders", name, StringComparison.Ordinal)
+        .Split(' ')
+        .TakeWhile(static word => word != "dotnet")
+        .Append($"Services__billing__http__0=127.0.0.1:{LoopbackPort.Free()}")
+        .Select(static word => word.Split('='))
+        .ToDictionary(static pair => pair[0], static string? (pair) => pair[1], StringComparer.Ordinal);
+
+    private static string Block(string page, string language, string text) => File.ReadAllText(RepositoryRoot.Combine("docs", page))
+        .Split($"```{language}\n")
+        .Skip(1)
+        .Select(static block => block.Split("```")[0])
+        .Single(block => block.Contains(text, StringComparison.Ordinal));
+}
