@@ -10,7 +10,7 @@ internal static class CommonOptions
     public static Option<double> Seconds(double defaultValue) =>
         new("--seconds") { Description = "Seconds per workload in each run.", DefaultValueFactory = _ => defaultValue };
 
-    public static Option<bool> Markdown() => new("--markdown") { Description = "Also replace the command's table in the manual." };
+    public static Option<bool> Markdown() => new("--markdown") { Description = "Also replace the command's table in the manual or in bench/results." };
 
     /// <param name="markdown">The command's <see cref="Markdown"/> option, which a smoke test must not use.</param>
     public static Option<bool> Quick(Option<bool> markdown)

@@ -7,13 +7,16 @@ namespace Coordination.Bench.Reporting;
 /// <summary>Writes results into the documentation. Each table replaces only the text between its own start and end markers.</summary>
 internal static class BenchmarkPage
 {
+    private static readonly string[] Folders = ["docs", "bench/results"];
+
     /// <summary>Replaces a section with the command line, the date, version and hardware, the conditions of the run, and the results.</summary>
     public static void Replace(string section, FormattableString conditions, Table table)
     {
         (string begin, string end) = ($"<!-- begin {section} -->", $"<!-- end {section} -->");
-        string path = Directory.EnumerateFiles(Path.Combine(KnownServers.RepositoryRoot(), "docs"), "*.md", SearchOption.AllDirectories)
+        string path = Folders
+            .SelectMany(static folder => Directory.EnumerateFiles(Path.Combine(KnownServers.RepositoryRoot(), folder), "*.md", SearchOption.AllDirectories))
             .FirstOrDefault(file => File.ReadAllText(file).Contains(begin, StringComparison.Ordinal))
-            ?? throw new InvalidOperationException($"No page of the manual contains {begin}.");
+            ?? throw new InvalidOperationException($"No page in {string.Join(" or ", Folders)} contains {begin}.");
         string page = File.ReadAllText(path);
         string version = typeof(CoordinationClient).Assembly.GetName().Version!.ToString(3);
         string hardware = $"{Environment.ProcessorCount} cores{ProcessorModel()}";
