@@ -43,6 +43,9 @@ internal sealed class ArrivalRun
     /// <summary>The CPU time of this process per request.</summary>
     public TimeSpan Cpu { get; private set; }
 
+    /// <summary>Whether some requests were never started. The p99 is then known only to miss the limit.</summary>
+    public bool HasStoppedEarly { get; private set; }
+
     public bool Holds => Failed == 0 && P99 < LimitMilliseconds;
 
     /// <param name="request">Makes one request, given a number that no other request has.</param>
@@ -65,6 +68,7 @@ internal sealed class ArrivalRun
             _ = Task.Run(() => run.TimeAsync(request, due));
         }
 
+        run.HasStoppedEarly = run._started < total;
         SpinWait.SpinUntil(() => Volatile.Read(ref run._ended) == run._started, (3 * duration) + hold + TimeSpan.FromSeconds(5));
         lock (run._gate)
         {

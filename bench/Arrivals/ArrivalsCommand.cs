@@ -17,7 +17,7 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
     /// <summary>Redis reads little from each connection between two fsyncs, so one connection limits it on a slow disk.</summary>
     private const int RedisPool = 8;
 
-    private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis"];
+    private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis", "plain"];
 
     /// <summary>The table of the manual that this run replaces.</summary>
     private string Section => calls switch
@@ -48,6 +48,7 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
         {
             systems, calls, delays, rates, runs, instances, hold, timeout, beside, warmUp, seconds, jit, markdown,
         };
+        command.Add(DrawCommand.Create());
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
@@ -61,12 +62,17 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
             var run = new ArrivalsCommand(
                 table, slowDisk, SdkBuild.CurrentAnd(arguments.GetValue(beside)), arguments.GetValue(calls)!, arguments.GetValue(instances),
                 held, arguments.GetValue(timeout) is { } limit ? TimeSpan.FromMilliseconds(limit) : null);
-            foreach (string system in arguments.GetValue(systems)!)
+
+            // The plain server also runs at a rate that depends on Redis's result.
+            foreach (string system in arguments.GetValue(systems)!.OrderBy(static system => system == "plain"))
                 await run.MeasureSystemAsync(system);
 
             table.Table.Show();
+            RedisComparison.Show(table.Curves);
             if (arguments.GetValue(markdown))
                 BenchmarkPage.Replace(run.Section, $"Each rate ran for {arguments.GetValue(seconds)} s.", table.Table);
+            if (arguments.GetValue(markdown) && run.Section == "arrivals" && table.Curves.Count > 0)
+                DrawCommand.Publish(table.Curves);
             return table.HasFailed ? 1 : 0;
         });
         return command;
@@ -79,9 +85,10 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
     {
         "redis" => MeasureRedisAsync(),
         "etcd" => MeasureEtcdAsync(),
-        "apache" => MeasureSdkAsync(KnownServers.ApacheName, EnsembleProcesses.Size),
-        "one-server" => MeasureSdkAsync($"{KnownServers.CoordinationName}, one server", size: 1),
-        _ => MeasureSdkAsync(KnownServers.CoordinationName, EnsembleProcesses.Size),
+        "plain" => MeasurePlainAsync(),
+        "apache" => MeasureTlsAsync(KnownServers.ApacheName, EnsembleProcesses.Size),
+        "one-server" => MeasureTlsAsync($"{KnownServers.CoordinationName}, one server, TLS", size: 1),
+        _ => MeasureTlsAsync(KnownServers.CoordinationName, EnsembleProcesses.Size),
     };
 
     private async Task MeasureEtcdAsync()
@@ -109,29 +116,38 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
         }
     }
 
-    private async Task MeasureSdkAsync(string system, int size)
+    private async Task MeasurePlainAsync()
     {
-        bool isApache = system == KnownServers.ApacheName;
-        using InitEnsemble ensemble = isApache ? InitEnsemble.Apache(disk) : InitEnsemble.Coordination(disk, size);
+        using ServerProcess server = KnownServers.Coordination(RedisComparison.PlainName, [], fsyncDelay: disk);
+        await MeasureSdkAsync(server.Name, [server], authoritiesFile: null, certificateFile: null);
+    }
+
+    private async Task MeasureTlsAsync(string system, int size)
+    {
+        using InitEnsemble ensemble = system == KnownServers.ApacheName ? InitEnsemble.Apache(disk) : InitEnsemble.Coordination(disk, size);
         ServerProcess leader = ensemble.AwaitLeader();
-        ServerProcess[] followersFirst = [.. ensemble.Servers.OrderBy(server => server == leader)];
+        await MeasureSdkAsync(system, [.. ensemble.Servers.OrderBy(server => server == leader)], ensemble.AuthoritiesFile, ensemble.CertificateFile);
+    }
+
+    private async Task MeasureSdkAsync(string system, ServerProcess[] followersFirst, string? authoritiesFile, string? certificateFile)
+    {
         foreach (string call in calls)
         {
-            foreach (SdkBuild sdk in sdks.Where(sdk => sdk.IsCurrent || !isApache))
+            foreach (SdkBuild sdk in sdks.Where(sdk => sdk.IsCurrent || system != KnownServers.ApacheName))
                 await MeasureCallAsync(call, sdk);
         }
 
         async Task MeasureCallAsync(string call, SdkBuild sdk)
         {
             ServiceProvider[] applications = [.. Enumerable.Range(0, instances).Select(i => sdk.Bind(RequestCalls.Connect)(
-                followersFirst[i % followersFirst.Length].EndPoint.ToString(), ensemble.AuthoritiesFile, ensemble.CertificateFile))];
+                followersFirst[i % followersFirst.Length].EndPoint.ToString(), authoritiesFile, certificateFile))];
             try
             {
                 Func<long, Task>[] requests =
                     await Task.WhenAll(applications.Select(application => sdk.Bind(RequestCalls.PrepareAsync)(call, application, hold, timeout)));
                 Func<long, Task> write = await sdk.Bind(RequestCalls.PrepareAsync)("write", applications[0], hold, timeout);
                 await sdk.Bind(RequestCalls.LeadAsync)(applications[0], () => results.AddAsync(
-                    sdk.NameOn(system), call, ensemble.Servers, id => requests[Math.Abs(id) % instances](id), () => write(0)));
+                    sdk.NameOn(system), call, followersFirst, id => requests[Math.Abs(id) % instances](id), () => write(0)));
             }
             finally
             {

@@ -14,16 +14,18 @@ internal sealed class RateSearch(double firstRate, int repetitions)
     /// <summary>Each change of direction selects the next step.</summary>
     private static readonly double[] Steps = [1.5, 1.2, 1.1];
 
-    /// <summary>The latest runs that held while the smallest step up did not. A failure at the lowest rate also counts, so the search ends.</summary>
-    private readonly Queue<ArrivalRun> _limits = [];
+    /// <summary>The runs that held while the smallest step up did not. A failure at the lowest rate also counts, so the search ends.</summary>
+    private readonly List<ArrivalRun> _limits = [];
+    private readonly List<ArrivalRun> _runs = [];
     private int _turns;
-    private ArrivalRun? _previous;
 
     /// <summary>The rate to try next.</summary>
     public int Rate { get; private set; } = Round(firstRate);
 
     /// <summary>The requests that failed in any run, including those above the limit.</summary>
-    public int Failed { get; private set; }
+    public int Failed => _runs.Sum(static run => run.Failed);
+
+    public IReadOnlyList<ArrivalRun> Runs => _runs;
 
     public bool IsComplete => _limits.Count == repetitions;
 
@@ -33,22 +35,20 @@ internal sealed class RateSearch(double firstRate, int repetitions)
 
     public void Add(ArrivalRun run)
     {
+        ArrivalRun? previous = _runs.LastOrDefault();
         if (!run.Holds && run.Rate == LowestRate)
-            _limits.Enqueue(run);
-        else if (!run.Holds && _previous is { Holds: true } && _turns >= Steps.Length - 1)
-            _limits.Enqueue(_previous);
-        if (_limits.Count > repetitions)
-            _limits.Dequeue();
+            _limits.Add(run);
+        else if (!run.Holds && previous is { Holds: true } && _turns >= Steps.Length - 1)
+            _limits.Add(previous);
 
-        if (_previous is not null && _previous.Holds != run.Holds)
+        if (previous is not null && previous.Holds != run.Holds)
             _turns++;
         double step = Steps[Math.Min(_turns, Steps.Length - 1)];
         Rate = Round(run.Holds ? Rate * step : Rate / step);
-        Failed += run.Failed;
-        _previous = run;
+        _runs.Add(run);
     }
 
     /// <summary>Keeps two significant digits, so that a published rate is one that ran.</summary>
-    private static int Round(double rate) =>
+    public static int Round(double rate) =>
         Math.Max(LowestRate, (int)double.Parse(rate.ToString("E1", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture));
 }

@@ -18,11 +18,14 @@ internal static class RequestCalls
 
     public static readonly byte[] Data = new byte[100];
 
-    public static ServiceProvider Connect(string address, string authoritiesFile, string certificateFile) => new ServiceCollection()
+    /// <summary>Connects with TLS, or in plain text if the files are null.</summary>
+    public static ServiceProvider Connect(string address, string? authoritiesFile, string? certificateFile) => new ServiceCollection()
         .AddCoordination(options =>
         {
             options.ConnectionString = address;
-            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (true, authoritiesFile, certificateFile);
+            options.Tls.Enabled = certificateFile is not null;
+            options.Tls.AuthoritiesFile = authoritiesFile;
+            options.Tls.CertificateFile = certificateFile;
         })
         .AddCacheInvalidation("/invalidation").AddLocks().Services.BuildServiceProvider();
 

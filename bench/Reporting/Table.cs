@@ -19,6 +19,8 @@ internal sealed class Table(string title, params string[] columns)
     /// <summary>Further columns that the documentation omits. It states each absolute figure once, and only ratios elsewhere.</summary>
     public string[] ConsoleOnly { get; init; } = [];
 
+    public bool IsEmpty => _rows.Count == 0;
+
     public void Add(params string[] row) => _rows.Add(row);
 
     public void Show()

@@ -41,14 +41,15 @@ internal static class KnownServers
     /// <summary>Starts a Coordination server: the Native AOT build after <see cref="UsePublished"/>, and otherwise the JIT build.</summary>
     /// <param name="settings">Additional lines for the configuration file.</param>
     /// <param name="environment">Environment variables for the .NET runtime. If they are set, the JIT build is used.</param>
-    public static ServerProcess Coordination(string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null)
+    public static ServerProcess Coordination(
+        string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null, FsyncDelay? fsyncDelay = null)
     {
         string directory = NewDirectory("ours");
         return ServerProcess.Start(name, directory, port =>
         {
             string configuration = WriteConfiguration(directory, port, settings);
             string[] program = environment is null ? ServerProgram() : JitProgram();
-            return WithEnvironment(Command([.. program, configuration]), environment);
+            return WithEnvironment(FsyncDelay.Add(Command([.. program, configuration]), fsyncDelay), environment);
         });
     }
 
