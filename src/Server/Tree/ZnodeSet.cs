@@ -15,6 +15,9 @@ internal sealed class ZnodeSet(ZnodeStore store)
     /// <summary>The oldest znode in the set, or null if it is empty.</summary>
     public Znode? First => _first == 0 ? null : new Znode(store, _first);
 
+    /// <summary>The znode at the cursor, or null at the end.</summary>
+    public Znode? AtCursor => _cursor == 0 ? null : new Znode(store, _cursor);
+
     /// <summary>Adds a znode that is in no set.</summary>
     public void Add(Znode znode)
     {
@@ -40,16 +43,8 @@ internal sealed class ZnodeSet(ZnodeStore store)
 
     public void Rewind() => _cursor = _first;
 
-    /// <summary>Returns the znode at the cursor, or null at the end, and advances the cursor. The set may change between calls.</summary>
-    public Znode? Advance()
-    {
-        if (_cursor == 0)
-            return null;
-
-        Znode current = new(store, _cursor);
-        _cursor = store.NextOwnedOf(_cursor);
-        return current;
-    }
+    /// <summary>Moves the cursor past <see cref="AtCursor"/>, which must not be null. The set may change between calls.</summary>
+    public void Advance() => _cursor = store.NextOwnedOf(_cursor);
 
     /// <summary>Enumerates the set, which must not change meanwhile.</summary>
     public Enumerator GetEnumerator() => new(store, _first);

@@ -9,8 +9,9 @@ namespace Coordination.Server.Replication;
 /// waited too long for a first child. A TTL znode qualifies when it has no children and was not modified within its TTL.
 /// </summary>
 /// <remarks>
-/// With a per-minute limit, deletions are spread evenly. Without one they are immediate, and a scan also starts whenever many containers
-/// have been added, so that containers do not accumulate however fast clients create them.
+/// With a per-minute limit, deletions are spread evenly. Without one, a scan also starts whenever many containers have been added, so that
+/// containers do not accumulate however fast clients create them. A scan visits them in order of creation and waits at one that its creator
+/// may still delete. Under load it thus follows the creates at a fixed distance, and deletes at their rate what the clients have left.
 /// </remarks>
 internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
 {
@@ -20,17 +21,26 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     /// <summary>The number of added containers that starts an early scan.</summary>
     private const int EarlyScanGrowth = 10_000;
 
+    /// <summary>For how many milliseconds a new container is left to its creator. The SDK deletes its own after about a second.</summary>
+    private const int CreatorsTime = 3000;
+
+    // Clients' requests wait for a batch of deletions, so it is small. It grows with the backlog, to keep up on a slow disk.
+    private const int SmallestBatch = 64;
+    private const int BatchesPerBacklog = 128;
+
     private readonly Queue<string> _due = new();
+    private readonly CleanupPressure _pressure = new(limit);
     private readonly bool _isPaced = options.ContainerMaxPerMinute != int.MaxValue;
     private long _nextScan = long.MaxValue;
     private long _nextSlice;
     private long _scanStart;
     private long _taken;
     private int _keptContainers;
+    private int _batchSize;
     private bool _isScanning;
 
     /// <summary>The scan pauses while this many paths await deletion. Without a rate limit, one iteration deletes them all.</summary>
-    private int MaxDue => _isPaced ? 10_000 : Slice;
+    private int MaxDue => _isPaced ? 10_000 : _batchSize;
 
     /// <summary>When the rate limit allows the next deletion. It counts from the scan's start, so delayed deletions can catch up.</summary>
     private long NextTake => _isPaced ? _scanStart + (_taken * 60_000 / Math.Max(1, options.ContainerMaxPerMinute)) : _scanStart;
@@ -39,7 +49,7 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     public long NextAt(DataTree tree, long now)
     {
         if (_isScanning)
-            return _due.Count < MaxDue ? _nextSlice : NextTake;
+            return Math.Min(_due.Count < MaxDue ? _nextSlice : long.MaxValue, _due.Count > 0 ? NextTake : long.MaxValue);
         if (_due.Count > 0)
             return Math.Min(NextTake, _nextScan);
         return HasGrown(tree) ? Math.Min(now, _nextScan) : _nextScan;
@@ -65,11 +75,11 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     }
 
     /// <summary>Checks the next batch of znodes in the current scan, or starts a scan if it is time for one.</summary>
-    public void Collect(DataTree tree, ReplicaTime now)
+    public void Collect(DataTree tree, QuotaTable quotas, ReplicaTime now)
     {
         if (_isScanning)
         {
-            ScanSlice(tree, now);
+            ScanSlice(tree, quotas, now);
             return;
         }
 
@@ -87,7 +97,7 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
         tree.Indexes.Containers.Rewind();
         tree.Indexes.TimesToLive.Rewind();
         _isScanning = true;
-        ScanSlice(tree, now);
+        ScanSlice(tree, quotas, now);
     }
 
     /// <summary>Takes the next path to delete, if the rate limit allows it.</summary>
@@ -106,22 +116,42 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     private bool HasGrown(DataTree tree) => !_isPaced && _nextScan != long.MaxValue
         && tree.Indexes.Containers.Count - _keptContainers >= Math.Max(EarlyScanGrowth, _keptContainers / 8);
 
-    private void ScanSlice(DataTree tree, ReplicaTime now)
+    private void ScanSlice(DataTree tree, QuotaTable quotas, ReplicaTime now)
     {
+        bool isUrgent = _pressure.IsHigh(tree, quotas, now.MonotonicMilliseconds);
+        long creatorsTime = isUrgent ? 0 : Math.Min(CreatorsTime, options.ContainerCheckIntervalMilliseconds);
+        _batchSize = isUrgent ? Slice : Math.Clamp(Backlog(tree.Indexes) / BatchesPerBacklog, SmallestBatch, Slice);
+        _nextSlice = now.MonotonicMilliseconds;
         for (int scanned = 0; scanned < Slice && _due.Count < MaxDue; scanned++)
         {
-            if ((tree.Indexes.Containers.Advance() ?? tree.Indexes.TimesToLive.Advance()) is not { } znode)
+            bool isContainer = tree.Indexes.TimesToLive.AtCursor is null;
+            ZnodeSet znodes = isContainer ? tree.Indexes.Containers : tree.Indexes.TimesToLive;
+            if (znodes.AtCursor is not { } znode || (isContainer && IsNewerThanScan(znode, now)))
             {
                 _isScanning = false;
                 return;
             }
 
-            if (znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, MaxNeverUsed(tree, znode.Data.Length > 0)))
+            bool isDue = znode.ChildCount == 0 && DeleteOperation.IsDue(znode.Stat, now.WallMilliseconds, MaxNeverUsed(tree, znode.Data.Length > 0));
+            if (isDue && isContainer && AgeOf(znode, now) is { } age && age < creatorsTime)
+            {
+                _nextSlice += Math.Min(creatorsTime - age, CleanupPressure.CheckInterval);
+                return;
+            }
+
+            znodes.Advance();
+            if (isDue)
                 _due.Enqueue(znode.Path);
-            else if (znode.Stat.EphemeralOwner == ZnodeOwner.Container)
+            else if (isContainer)
                 _keptContainers++;
         }
-
-        _nextSlice = now.MonotonicMilliseconds;
     }
+
+    /// <summary>Returns null for a znode from the future, which follows a step of the wall clock or a change of the leader.</summary>
+    private static long? AgeOf(Znode znode, ReplicaTime now) => now.WallMilliseconds - znode.Stat.Ctime is >= 0 and var age ? age : null;
+
+    // Such containers belong to the next scan. Otherwise a scan under load would never end, and never return to what it has passed.
+    private bool IsNewerThanScan(Znode znode, ReplicaTime now) => AgeOf(znode, now) < now.MonotonicMilliseconds - _scanStart;
+
+    private int Backlog(NodeIndexes indexes) => indexes.TimesToLive.Count + indexes.Containers.Count - _keptContainers;
 }

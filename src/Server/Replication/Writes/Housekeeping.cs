@@ -98,7 +98,7 @@ internal sealed class Housekeeping(
             Expire(session, Invariant($"no heartbeat for {session.NegotiatedMilliseconds} ms"));
         }
 
-        _reaper.Collect(applied.State.Tree, context.Time);
+        _reaper.Collect(applied.State.Tree, applied.State.Quotas, context.Time);
         while (MayContinue() && _reaper.TryTake(context.Now, out string? path))
             Reap(path);
         while (MayContinue() && proposer.Allowance.TryTakeContainer(context.Time.WallMilliseconds, out string? path))
