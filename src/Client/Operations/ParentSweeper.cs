@@ -16,6 +16,9 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
     // that sweeps keep up with any number of callers.
     private const int MaxRounds = 16;
 
+    // A write that was confirmed this many milliseconds ago shows as well as a sync that the server is up to date.
+    private const long FreshWrite = 25;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     // A delete must not wait through an outage, because the stat that showed the parent to be unused would then be outdated.
@@ -85,8 +88,10 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
     {
         try
         {
-            // Sync first, because the server that answers the reads may lag behind the leader.
-            await SendAsync(Requests.Sync("/", ZnodePath.Root), cancellationToken);
+            // The server that answers the reads may lag behind the leader. A busy client does without the sync, because all of its writes
+            // would wait for it. A closing client needs the response to know that a server is there.
+            if (synced is not null || Parents.ChildCreatedAt < now - FreshWrite)
+                await SendAsync(Requests.Sync("/", ZnodePath.Root), cancellationToken);
             synced?.Invoke();
 
             // Delete the deepest level first, because that empties the level above it.

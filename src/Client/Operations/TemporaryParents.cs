@@ -28,6 +28,7 @@ internal sealed class TemporaryParents
     private readonly Lock _gate = new();
     private readonly Dictionary<ZnodePath, Parent> _parents = [];
     private volatile bool _containersUnknown;
+    private long _childCreatedAt = long.MinValue;
     private bool _isSwept;
 
     /// <summary>Starts the background sweeps, which continue until <see cref="TryEndSweeps"/> succeeds.</summary>
@@ -35,6 +36,9 @@ internal sealed class TemporaryParents
 
     /// <summary>Whether a server has rejected containers as unimplemented.</summary>
     public bool ContainersUnknown { get => _containersUnknown; set => _containersUnknown = value; }
+
+    /// <summary>When a server last confirmed the create of a child.</summary>
+    public long ChildCreatedAt => Volatile.Read(ref _childCreatedAt);
 
     /// <summary>Counts the znodes, from <paramref name="parent"/> up through its ancestors, that might not exist.</summary>
     public int CountUncertain(ZnodePath parent, long now)
@@ -76,6 +80,8 @@ internal sealed class TemporaryParents
     /// <summary>Records the response to the create of a child of <paramref name="parent"/>.</summary>
     public void ChildAnswered(ZnodePath parent, ErrorCode error, long now)
     {
+        if (error == ErrorCode.Ok)
+            Volatile.Write(ref _childCreatedAt, now);
         lock (_gate)
         {
             if (error == ErrorCode.Ok)

@@ -107,6 +107,30 @@ public sealed class ParentCleanupTests
             "a disposed client has deleted its parents");
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(100, true)]
+    public async Task Cleanup_holds_up_writes_with_a_sync_only_if_no_write_was_just_confirmed(long quietFor, bool syncs)
+    {
+        await using RequestLog log = await RequestLog.StartAsync();
+        Znode parent = await log.Other.CreateAsync("/a", default, new() { Kind = CreateKind.Container });
+
+        // The times are in the future, so that no background sweep finds the parent due.
+        await log.Client.CallAsync(
+            async (parts, now, _) =>
+            {
+                parts.Operations.Parents.ParentAnswered(parent.Path, ErrorCode.Ok, parent.Stat.Czxid, ZnodePath.Root, now - Minute);
+                parts.Operations.Parents.ChildAnswered("/busy", ErrorCode.Ok, now - quietFor);
+                await parts.Sweeper.SweepAsync(now);
+                return true;
+            },
+            long.MaxValue / 2,
+            CancellationToken.None);
+
+        Assert.Null(await log.Other.ExistsAsync(parent.Path));
+        Assert.Equal(syncs, log.Requests.Contains(OpCode.Sync));
+    }
+
     [Fact]
     public void Cleanup_waits_longer_before_deleting_a_parent_that_another_client_has_used()
     {
