@@ -1,48 +1,12 @@
 // Every server-sent event contains the complete state of the board. Buttons only send requests; the next event shows the result.
 // Any client can write the values shown here, so they are always inserted as text, never as HTML.
-const $ = id => document.getElementById(id);
-const seconds = milliseconds => `${(milliseconds / 1000).toFixed(1)} s`;
-
-// The instance sends at least two events a second. A longer silence means that it is paused or unreachable.
-const silenceLimit = 5000;
+import { $, append, listen, saveMotto, seconds, send, serverRoles, setBadge, setText, showList } from './page.js';
 
 const sessionTones = { Connected: 'good', Connecting: 'warn', Suspended: 'warn', Lost: 'bad', Closed: 'bad' };
-
-// On this page, "leader" is only a server role. The application's leader is called the elected instance.
-const serverRoles = {
-  Leading: ['Leader', 'good'],
-  Following: ['Follower'],
-  Observing: ['Observer'],
-  Looking: ['No leader', 'warn'],
-  Paused: ['Paused', 'warn'],
-  Stopped: ['Stopped', 'bad'],
-};
 
 // These cards show data from the server, so they are current only while the session is connected.
 const sessionCards = ['leader-card', 'lock-card', 'motto-card', 'instances-card'].map($);
 const allCards = [...document.querySelectorAll('.card')];
-
-// Unchanged text is left alone so that an update does not clear the user's selection.
-function setText(element, text) {
-  if (element.textContent !== `${text}`)
-    element.textContent = text;
-}
-
-function setBadge(element, text, tone = '') {
-  setText(element, text);
-  element.dataset.tone = tone;
-}
-
-function append(parent, tag, className = '') {
-  return parent.appendChild(Object.assign(document.createElement(tag), { className }));
-}
-
-// Reuses existing elements so that an update does not interrupt a click or move the keyboard focus.
-function showList(list, items, create, update) {
-  while (list.children.length > items.length)
-    list.lastElementChild.remove();
-  items.forEach((item, index) => update(list.children[index] ?? create(list), item));
-}
 
 function showQueue(list, entries) {
   showList(list, entries, () => append(list, 'li'), (chip, entry) => {
@@ -155,7 +119,6 @@ function showStale(cards, notice) {
 }
 
 let hasData = false;
-let silenceTimer;
 
 function show(board) {
   hasData = true;
@@ -187,43 +150,8 @@ function showOffline() {
     setText($('stale'), 'No data has arrived. Check that this instance is running and can reach a server.');
 }
 
-function restartSilenceTimer() {
-  clearTimeout(silenceTimer);
-  silenceTimer = setTimeout(showOffline, silenceLimit);
-}
-
-// Sends a request and returns whether it succeeded.
-async function send(method, path, body) {
-  setText($('message'), '');
-  try {
-    const response = await fetch(path, { method, body, headers: body ? { 'Content-Type': 'application/json' } : {} });
-    if (!response.ok)
-      setText($('message'), `The request failed (HTTP ${response.status}). Check the console output of this instance and try again.`);
-    return response.ok;
-  } catch {
-    setText($('message'), 'The request failed because this instance did not respond. Check that it is running and try again.');
-    return false;
-  }
-}
-
 $('resign').onclick = () => send('POST', '/api/resign');
 $('take').onclick = () => send('POST', '/api/lock');
 $('release').onclick = () => send('DELETE', '/api/lock');
-$('motto-form').onsubmit = async event => {
-  event.preventDefault();
-  const input = $('motto-input');
-  const value = input.value;
-
-  // Keep the text if saving failed or the user has typed something else since.
-  if (await send('PUT', '/api/motto', JSON.stringify(value)) && input.value === value)
-    input.value = '';
-};
-
-// EventSource reconnects automatically.
-const events = new EventSource('/api/board');
-events.onerror = showOffline;
-events.onmessage = event => {
-  restartSilenceTimer();
-  show(JSON.parse(event.data));
-};
-restartSilenceTimer();
+$('motto-form').onsubmit = saveMotto;
+listen('/api/board', show, showOffline);

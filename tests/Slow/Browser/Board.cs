@@ -38,6 +38,8 @@ internal sealed class Board : IAsyncDisposable
 
     public string Name => $"board-{_process.Id}";
 
+    public string Output => _process.Output + _process.Error;
+
     public ILocator this[string id] => Page.Locator($"#{id}");
 
     public static Task<Board> HostAsync(Chromium chromium, string directory) =>
@@ -47,6 +49,17 @@ internal sealed class Board : IAsyncDisposable
         StartAsync(chromium, "--port", "0", "--data", directory, "--ensemble", $"{servers}");
 
     public static Task<Board> JoinAsync(Chromium chromium, string server) => StartAsync(chromium, "--connect", server);
+
+    /// <summary>Starts the tour. It takes no arguments, so the environment sets its ports and its temporary directory.</summary>
+    public static Task<Board> TourAsync(Chromium chromium, string directory, int port = 0) => StartAsync(chromium, [], new ProcessOptions
+    {
+        Environment = new Dictionary<string, string?>(Options.Environment!, StringComparer.Ordinal)
+        {
+            ["PORT"] = $"{port}",
+            ["ASPNETCORE_URLS"] = "http://127.0.0.1:0",
+            ["TMPDIR"] = directory,
+        },
+    });
 
     public static async Task<Board> FindElectedAsync(params Board[] boards)
     {
@@ -88,10 +101,13 @@ internal sealed class Board : IAsyncDisposable
         await _process.DisposeAsync();
     }
 
-    private static async Task<Board> StartAsync(Chromium chromium, params string[] arguments)
+    private static Task<Board> StartAsync(Chromium chromium, params string[] arguments) =>
+        StartAsync(chromium, ["--urls", "http://127.0.0.1:0", .. arguments], Options);
+
+    private static async Task<Board> StartAsync(Chromium chromium, string[] arguments, ProcessOptions options)
     {
         IPage page = await chromium.OpenWindowAsync();
-        RunningProcess process = RunningProcess.Start("dotnet", [Assembly(), "--urls", "http://127.0.0.1:0", .. arguments], Options);
+        RunningProcess process = RunningProcess.Start("dotnet", [Assembly(), .. arguments], options);
         try
         {
             string line = await process.WaitForLineAsync(text => text.StartsWith("LiveBoard:", StringComparison.Ordinal), Hang.Limit);

@@ -65,8 +65,6 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
         await observer.SeesAsync("holder", holder.Name);
         await observer.SeesAsync("lock-badge", "Held by another instance");
         await Expect(observer["waiters"].Locator("li")).ToHaveTextAsync([holder.Name, waiter.Name]);
-        if (Chromium.SavesScreenshot)
-            await SaveScreenshotAsync(observer);
 
         await holder.ClickAsync("release");
         await waiter.SeesAsync("lock-badge", Board.HoldsLock);
@@ -91,16 +89,5 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
         Assert.NotEqual(former.Name, next.Name);
         foreach (Board board in boards)
             await board.SeesAsync("leader", next.Name);
-    }
-
-    private static async Task SaveScreenshotAsync(Board board)
-    {
-        await board["motto-input"].FillAsync("Ship small, ship often");
-        await board["motto-input"].PressAsync("Enter");
-        await board.SeesAsync("motto", "Ship small, ship often");
-        await Expect(board["motto-input"]).ToBeEmptyAsync();
-        await board["motto-input"].BlurAsync();
-        string path = Board.RepositoryFile("docs", "images", "liveboard.png");
-        await board.Page.ScreenshotAsync(new() { Path = path, FullPage = true, Animations = ScreenshotAnimations.Disabled });
     }
 }

@@ -1,4 +1,5 @@
 using System.Reactive.Subjects;
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 
@@ -58,14 +59,14 @@ internal sealed class BoardLock(IDistributedLockProvider locks) : IAsyncDisposab
             using CancellationTokenSource ends = handle.CreateLinkedTokenSource(stop);
             await Task.Delay(Timeout.Infinite, ends.Token);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException or ConnectionUnavailableException)
         {
-            // The user released the lock or canceled the wait, or the lock was lost.
+            // The user released the lock or canceled the wait, the lock was lost, or no server could be reached.
         }
         finally
         {
-            Volatile.Write(ref _stop, null);
             _state.OnNext(LockState.Idle);
+            Volatile.Write(ref _stop, null);
         }
     }
 }

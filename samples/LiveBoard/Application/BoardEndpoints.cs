@@ -1,8 +1,7 @@
+using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Threading.Channels;
 using Coordination.Client;
-using Coordination.Protocol;
 using Microsoft.AspNetCore.Mvc;
 
 namespace LiveBoard;
@@ -10,40 +9,20 @@ namespace LiveBoard;
 /// <summary>The HTTP API of the page: one stream of server-sent events, and an endpoint for each button.</summary>
 internal static class BoardEndpoints
 {
-    private static readonly CreateOptions WithParents = new() { CreateParents = true };
-
-    public static void MapBoard(this WebApplication app)
+    /// <param name="app">The application.</param>
+    /// <param name="servers">The servers that the page lists, if this process runs any.</param>
+    public static void MapBoard(this WebApplication app, IObservable<IReadOnlyList<ServerRow>>? servers = null)
     {
         app.MapGet("/api/board", (BoardFeed feed, IHostApplicationLifetime lifetime, CancellationToken aborted) =>
-            TypedResults.ServerSentEvents(StreamAsync(feed.States, lifetime.ApplicationStopping, aborted)));
+        {
+            IObservable<BoardState> states = servers?.CombineLatest(feed.States, (rows, state) => state with { Servers = rows }) ?? feed.States;
+            return TypedResults.ServerSentEvents(StreamAsync(states, lifetime.ApplicationStopping, aborted));
+        });
         app.MapPost("/api/resign", (BoardLeader leader) => leader.Resign());
         app.MapPost("/api/lock", (BoardLock boardLock) => boardLock.Take());
         app.MapDelete("/api/lock", (BoardLock boardLock) => boardLock.ReleaseAsync());
-        app.MapDelete("/api/servers/{id:long}", (long id, BoardServers servers) => servers.KillAsync(id));
-        app.MapPost("/api/servers/{id:long}", (long id, BoardServers servers, CancellationToken aborted) =>
-            servers.RestartAsync(id, aborted));
         app.MapPut("/api/motto", ([FromBody] string motto, ICoordinationClient client, CancellationToken aborted) =>
-            PutAsync(client, BoardSettings.MottoPath, motto, aborted));
-    }
-
-    private static async Task PutAsync(ICoordinationClient client, ZnodePath path, string text, CancellationToken cancellationToken)
-    {
-        byte[] data = Encoding.UTF8.GetBytes(text);
-        while (true)
-        {
-            try
-            {
-                if (await client.ExistsAsync(path, cancellationToken) is null)
-                    await client.CreateAsync(path, data, WithParents, cancellationToken);
-                else
-                    await client.SetAsync(path, data, cancellationToken: cancellationToken);
-                return;
-            }
-            catch (CoordinationException e) when (e is OutcomeUnknownException or ZnodeExistsException)
-            {
-                // The reply was lost, or another instance created the znode first. Writing the same text again is safe.
-            }
-        }
+            BoardMotto.SaveAsync(client, motto, aborted));
     }
 
     /// <summary>Streams states to one browser until it disconnects or the application stops. A slow browser skips old states.</summary>

@@ -3,13 +3,16 @@ using Coordination.Server;
 
 namespace LiveBoard;
 
-/// <summary>Lists, kills and restarts the servers of the embedded ensemble. The list is empty without <c>--ensemble</c>.</summary>
+/// <summary>Lists, kills and restarts the servers of the embedded ensemble. The list is empty if there is none.</summary>
 internal sealed class BoardServers(EmbeddedEnsemble? ensemble)
 {
     // The last transaction ID changes without raising an event, so poll the servers twice a second.
     public IObservable<IReadOnlyList<ServerRow>> Rows { get; } = ensemble is null
         ? Observable.Return<IReadOnlyList<ServerRow>>([])
         : Poll(ensemble);
+
+    public async Task<IReadOnlyList<ServerRow>> ReadAsync(CancellationToken cancellationToken) =>
+        ensemble is null ? [] : await ReadRowsAsync(ensemble, cancellationToken);
 
     /// <summary>Stops a server abruptly, like <c>kill -9</c>.</summary>
     public Task KillAsync(long id) => ensemble?.KillAsync(id).AsTask() ?? Task.CompletedTask;

@@ -21,7 +21,6 @@ internal sealed class BoardFeed : IDisposable
         BoardLeader leader,
         BoardLock boardLock,
         IServiceDirectory directory,
-        BoardServers servers,
         IOptionsMonitor<BoardSettings> settings,
         ILogger<BoardFeed> logger)
     {
@@ -32,9 +31,8 @@ internal sealed class BoardFeed : IDisposable
             LockOf(client, boardLock),
             settings.Observe(logger: logger).Select(current => current.Motto),
             directory.Observe(BoardIdentity.Service).Select(snapshot => snapshot.Instances.Select(Row).ToArray()),
-            servers.Rows,
-            (session, leadership, held, motto, instances, rows) =>
-                new BoardState(_self, $"{client.Session.Server}", session, leadership, held, motto, instances, rows))
+            (session, leadership, held, motto, instances) =>
+                new BoardState(_self, $"{client.Session.Server}", session, leadership, held, motto, instances, Servers: []))
             .Replay(1)
             .AutoConnect(onConnect: connection => _connection = connection);
     }
@@ -71,7 +69,7 @@ internal sealed class BoardFeed : IDisposable
         (state, queue) => new LockPanel($"{state}", [.. queue.Contenders.Select(contender => Entry(contender.Identity))]));
 
     /// <summary>Runs a query each time the children of a znode change. A failed query is skipped until the next change.</summary>
-    private static IObservable<T> WhenChanged<T>(ICoordinationClient client, ZnodePath path, Func<CancellationToken, ValueTask<T>> query) =>
+    public static IObservable<T> WhenChanged<T>(ICoordinationClient client, ZnodePath path, Func<CancellationToken, ValueTask<T>> query) =>
         client.ObserveChildren(path)
             .Where(view => view.Freshness != Freshness.Suspended)
             .Select(_ => Observable.FromAsync(token => query(token).AsTask()).Catch(Observable.Empty<T>()))
