@@ -46,7 +46,7 @@ internal static class SingleInstance
 
         await using WebApplication app = builder.Build();
         var controls = new BoardServers(ensemble);
-        app.UseFileServer();
+        app.UsePage("index.html");
         app.MapBoard(controls.Rows);
         app.MapDelete("/api/servers/{id:long}", controls.KillAsync);
         app.MapPost("/api/servers/{id:long}", controls.RestartAsync);

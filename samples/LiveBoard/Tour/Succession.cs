@@ -22,12 +22,15 @@ internal sealed class Succession(Timeline timeline, string topic, string vacant,
 
         // A crashed waiter can reach the front of the queue before its session expires. It takes nothing over, so the clock keeps running.
         if (owner is not null && crashed.Contains(owner.Id))
+        {
+            _crash = _crash is null ? null : _crash with { Remark = " The next in line had crashed too." };
             return;
+        }
 
         string outcome = owner is null ? vacant : describe(owner);
-        timeline.Add(topic, _crash is null ? $"{outcome}." : $"{outcome}, {Timeline.Since(_crash.At)} after {_crash.Id} crashed.");
+        timeline.Add(topic, _crash is null ? $"{outcome}." : $"{outcome}, {Timeline.Since(_crash.At)} after {_crash.Id} crashed.{_crash.Remark}");
         _crash = null;
     }
 
-    private sealed record Crash(string Id, long At);
+    private sealed record Crash(string Id, long At, string Remark = "");
 }

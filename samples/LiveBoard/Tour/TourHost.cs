@@ -54,10 +54,7 @@ internal static class TourHost
 
         builder.UsePageAddress();
         await using WebApplication app = builder.Build();
-        app.UseDefaultFiles(new DefaultFilesOptions { DefaultFileNames = ["tour.html"] });
-
-        // A single instance serves another page at the same address, so the browser must not reuse this one.
-        app.UseStaticFiles(new StaticFileOptions { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-store" });
+        app.UsePage("tour.html");
         new TourEndpoints([first, second, third], new TourServers(ensemble, observer, timeline), observer, timeline).Map(app, client);
         await app.StartAsync(CancellationToken.None);
         Console.WriteLine($"LiveBoard: {app.Urls.First()} (three instances), using embedded servers {ensemble.ConnectionString}");

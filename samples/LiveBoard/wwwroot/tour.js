@@ -69,7 +69,7 @@ function electionStatus({ id, running }, view) {
   if (!running)
     return '–';
   const { leads, counted } = running.board.leadership;
-  return leads && view.elected?.id === id ? `Elected to count: ${counted}` : 'On standby';
+  return leads && view.elected?.id === id ? `Elected, counting: ${counted}` : 'On standby';
 }
 
 function sessionStatus({ id, running, downMilliseconds }, view) {

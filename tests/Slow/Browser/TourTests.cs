@@ -62,7 +62,7 @@ public sealed class TourTests(Chromium chromium) : IDisposable
         await Expect(tour["instances"].GetByText(Holds)).ToHaveCountAsync(1);
         await Expect(Events(tour, @"^board-\d crashed")).ToHaveCountAsync(3);
         await Expect(Events(tour, "the leader, stopped")).ToHaveCountAsync(1);
-        await Expect(Events(tour, "lock.* after")).ToHaveTextAsync([Pattern(@"^The lock became free, [\d.]+ s after board-1 crashed\.$")]);
+        await Expect(Events(tour, "lock.* after")).ToHaveTextAsync([Pattern(@"^The lock became free, [\d.]+ s after board-1 crashed\.")]);
         await Expect(tour["stop-leader"]).ToBeEnabledAsync();
     }
 
