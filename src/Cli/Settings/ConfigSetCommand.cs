@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Znodes;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -16,18 +17,27 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         HelpName = "file",
     };
 
+    private readonly Option<bool> _section = new("--section")
+    {
+        Description = "Store a JSON list or object as the section, and remove the section's other keys.",
+        Arity = ArgumentArity.Zero,
+    };
+
     public ConfigSetCommand()
         : base(
             "set",
-            "Set the value of a key.",
+            "Set the value of a key, or replace a section.",
             "coordination config set Prices:Vat 21 --root /config/orders",
             "coordination config set Prices:Vat 21 --wait 10s --rollback-if-rejected",
+            """coordination config set Sales:Countries '["DE","FR"]' --section""",
             "coordination config set Mail:Password --file password.txt")
     {
         Add(_key);
         Add(_value);
         Add(_file);
         Add(_null);
+        Add(_section);
+        AddYesOption();
     }
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
@@ -37,6 +47,8 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             throw CliException.Usage("The key is empty.");
         if ((value is null ? 0 : 1) + (file is null ? 0 : 1) + (call.Get(_null) ? 1 : 0) != 1)
             throw CliException.Usage("Pass exactly one of a value, --file and --null, as in 'coordination config set Prices:Vat 21'.");
+        if (call.Get(_section) && call.Get(_null))
+            throw CliException.Usage("--section cannot be combined with --null. To remove a section, use 'config rm'.");
 
         if (file is not null)
         {
@@ -48,10 +60,26 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             };
         }
 
+        SettingSection? section = call.Get(_section) ? SettingSection.Parse(key, value!, file) : null;
         SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
         if (key is ['/', ..])
             call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
+        if (section is not null)
+            return await CommitAsync(call, store, await PlanAsync(call, store, section, cancellationToken), cancellationToken);
         return await WriteAsync(call, store, message => SetAsync(call, store, key, value, message, cancellationToken), cancellationToken);
+    }
+
+    private static async Task<ConfigurationPlan> PlanAsync(Invocation call, SettingStore store, SettingSection section, CancellationToken cancellationToken)
+    {
+        StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
+        SettingStore.RequireValid(stored.Snapshot);
+        ConfigurationPlan plan = stored.PlanSetSection(section.Key, section.Values);
+        WarnOfLookalike(call, stored, section.Values.Keys.First());
+
+        // The user may expect a merge, or may have named the parent of the intended section.
+        if (section.KeysLostIn(plan) is [_, ..] lost)
+            await call.ConfirmAsync($"Remove {Formats.Count(lost.Length, "key")} that the JSON does not have ({ZnodeOptions.Some(lost)})?", cancellationToken);
+        return plan;
     }
 
     private static async Task<ConfigurationCommit> SetAsync(
@@ -60,8 +88,9 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         try
         {
             ConfigurationCommit commit = await store.Writer.SetAsync(key, value, message, cancellationToken);
-            if (FindLookalike(commit.Plan.Before.Snapshot.Values, key) is { } meant)
-                call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
+            WarnOfLookalike(call, commit.Plan.Before, key);
+            if (SettingSection.IsLikelyMeant(key, value, commit.Plan.Before.Snapshot.Values.Keys))
+                call.Output.Note($"'{key}' is stored as a single value. To store a JSON list or object as a section, pass --section.");
             return commit;
         }
         catch (ArgumentException e)
@@ -74,6 +103,12 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             SettingStore.RequireValid((await store.ReadStoredAsync(cancellationToken)).Snapshot);
             throw;
         }
+    }
+
+    private static void WarnOfLookalike(Invocation call, StoredConfiguration stored, string key)
+    {
+        if (FindLookalike(stored.Snapshot.Values, key) is { } meant)
+            call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
     }
 
     /// <summary>

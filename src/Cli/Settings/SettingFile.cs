@@ -14,11 +14,12 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
 
     private const int MaxKeyCharacters = 4 * MaxBytes;
 
-    public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken)
-    {
-        string name = file == "-" ? "Standard input" : file;
-        string text = await call.ReadTextAsync(file, MaxBytes, cancellationToken);
+    public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken) =>
+        Parse(await call.ReadTextAsync(file, MaxBytes, cancellationToken), InputFile.NameOf(file));
 
+    /// <param name="name">What error messages call the text.</param>
+    public static SettingFile Parse(string text, string name)
+    {
         // Parse here first, so that syntax errors have the same wording as in the other commands.
         using (JsonDocument document = InputFile.ParseJson(text, name))
         {

@@ -26,6 +26,23 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
         Assert.Null(await Writer.ExistsAsync("/shared"));
     }
 
+    [Theory]
+    [InlineData("Hosts:1")]
+    [InlineData("Hosts:2")]
+    public async Task Replacing_a_section_fails_if_another_writer_has_set_a_key_in_it(string key)
+    {
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.ImportAsync("""{"Hosts": ["a", "b"]}""");
+        StoredConfiguration stored = await writer.ReadAsync();
+        Dictionary<string, string?> hosts = new() { ["Hosts:0"] = "c", ["Hosts:1"] = "b" };
+        await writer.SetAsync(key, "d");
+
+        var error = await Assert.ThrowsAsync<CoordinationException>(() => writer.CommitAsync(stored.PlanSetSection("hosts", hosts)));
+
+        Assert.Equal(ErrorCode.BadVersion, error.Code);
+        Assert.Throws<ArgumentException>("values", () => stored.PlanSetSection("Host", hosts));
+    }
+
     [Fact]
     public async Task Set_writes_the_parents_the_value_and_the_history_in_one_transaction()
     {

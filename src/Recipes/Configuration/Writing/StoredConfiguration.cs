@@ -61,6 +61,33 @@ public sealed class StoredConfiguration
             : Plan(Merge(ValidKeys(), new(StringComparer.OrdinalIgnoreCase) { [key] = value }), document: null, guarded: []);
     }
 
+    /// <summary>Plans to replace a section: it gets the given keys, and loses all others.</summary>
+    /// <param name="section">The section, such as <c>Sales:Countries</c>. Case does not matter.</param>
+    /// <param name="values">The full keys, such as <c>Sales:Countries:0</c>, with their values.</param>
+    /// <returns>The plan. Its commit fails if one of the section's stored keys has changed.</returns>
+    /// <exception cref="ArgumentException">A key is outside the section, has more than 100 levels, or differs from another only in case.</exception>
+    /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result back.</exception>
+    public ConfigurationPlan PlanSetSection(string section, IReadOnlyDictionary<string, string?> values)
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        ArgumentNullException.ThrowIfNull(values);
+        foreach (string key in values.Keys)
+        {
+            if (ConfigurationKeys.DepthViolation(key) is { } tooDeep)
+                throw new ArgumentException(tooDeep, nameof(values));
+            if (!IsInside(key))
+                throw new ArgumentException($"The key '{key}' is not in the section '{section}'. Pass full keys.", nameof(values));
+        }
+
+        // A writer that adds a key rewrites its parent, so guard the znodes of sections too.
+        IEnumerable<ZnodePath> guarded = Znodes.Keys.Where(path => Snapshot.GetKey(path) is { } key && IsInside(key))
+            .Concat(ValidKeys().Keys.Where(IsInside).SelectMany(Snapshot.GetPaths));
+        return Plan(Merge(Copy(ValidKeys().Where(pair => !IsInside(pair.Key))), Copy(values)), document: null, guarded);
+
+        bool IsInside(string key) => KeySections.IsAtOrUnder(key, section);
+    }
+
     /// <summary>Plans to remove a key, or a section with all of its keys.</summary>
     /// <param name="key">The key or section.</param>
     /// <returns>The plan. It has no changes if the key is not set.</returns>

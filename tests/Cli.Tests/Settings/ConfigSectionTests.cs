@@ -1,0 +1,90 @@
+namespace Coordination.Cli.Tests.Settings;
+
+public sealed class ConfigSectionTests : IAsyncLifetime
+{
+    private const string Stored = """{"Sales": {"Countries": ["NL", "BE", "IT"], "CountriesUrl": "u"}}""";
+
+    private TestTool _tool = null!;
+
+    public async ValueTask InitializeAsync() => _tool = await TestTool.StartAsync();
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Theory]
+    [InlineData("--layout keys")]
+    [InlineData("--layout json")]
+    [InlineData("--layout spring")]
+    public async Task A_list_replaces_the_stored_elements_and_a_single_value_in_one_revision(string layout)
+    {
+        await ImportAsync(layout);
+        (await RunAsync($"""set Sales:Countries ["DE","FR"] {layout}""")).Expect(ExitCodes.Success, "--section");
+        Assert.Equal("""["DE","FR"]""", (await RunAsync($"get Sales:Countries {layout}")).Output);
+
+        (await RunAsync($"""set sales:countries ["DE","FR"] --section {layout}""")).Expect(ExitCodes.Success, "revision 3");
+        Assert.Equal(["Sales:Countries:0=DE", "Sales:Countries:1=FR", "Sales:CountriesUrl=u"], (await RunAsync($"get {layout}")).Lines);
+
+        (await RunAsync($"set Sales:Countries --section [] {layout}")).Expect(ExitCodes.Success);
+        Assert.Equal(["Sales:Countries=", "Sales:CountriesUrl=u"], (await RunAsync($"get {layout}")).Lines);
+
+        _tool.WithInput("\ufeff[{\"Code\": \"AT\"},] // A comment\r\n");
+        (await RunAsync($"set Sales:Countries --section --file - {layout}")).Expect(ExitCodes.Success);
+        Assert.Equal(["Sales:Countries:0:Code=AT", "Sales:CountriesUrl=u"], (await RunAsync($"get {layout}")).Lines);
+    }
+
+    [Theory]
+    [InlineData("""{"Vat":21}""", "Sales:Vat=21")]
+    [InlineData("""["DE"]""", "Sales:0=DE")]
+    [InlineData("{}", "Sales")]
+    public async Task Removing_keys_other_than_the_elements_of_a_replaced_list_needs_confirmation(string json, string result)
+    {
+        await ImportAsync();
+
+        (await RunAsync($"set Sales {json} --section")).Expect(ExitCodes.Declined, "Remove 4 keys");
+        (await RunAsync($"set Sales {json} --section --yes")).Expect(ExitCodes.Success, "revision 2");
+
+        Assert.Equal([result], (await RunAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("Sales [hunter2,FR]", "shell")]
+    [InlineData("Sales '[\"hunter2\"]'", "shell")]
+    [InlineData("Sales [1],\"Other\":\"hunter2\"", "not valid JSON")]
+    [InlineData("Sales \"hunter2\"", "list or object")]
+    [InlineData("Sales {\"a\":\"hunter2\",\"A\":2}", "duplicate key")]
+    [InlineData("Sales ", "is empty")]
+    [InlineData("Sales --null", "--section cannot")]
+    [InlineData("Sales: [1]", "ends with ':'")]
+    public async Task Input_that_is_no_section_is_refused_without_being_printed(string arguments, string cause)
+    {
+        CommandResult result = await RunAsync($"set {arguments} --section");
+
+        Assert.DoesNotContain("hunter2", result.Expect(ExitCodes.Usage, cause).Error, StringComparison.Ordinal);
+        Assert.Null(await _tool.Client.ExistsAsync("/config"));
+    }
+
+    [Theory]
+    [InlineData("New {\"a\":1}", true)]
+    [InlineData("sales:countries [DE,FR]", true)]
+    [InlineData("Host [::1]", false)]
+    [InlineData("Template {Level}{Message}", false)]
+    [InlineData("Vat 21", false)]
+    public async Task The_option_is_suggested_only_for_a_value_that_looks_like_a_section(string arguments, bool isSuggested)
+    {
+        await ImportAsync();
+
+        Assert.Equal(isSuggested, (await RunAsync($"set {arguments}")).Expect(ExitCodes.Success).Error.Contains("--section", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_section_with_the_wrong_separator_causes_a_warning()
+    {
+        await ImportAsync();
+
+        (await RunAsync("set Sales__Countries [1] --section")).Expect(ExitCodes.Success, "Only ':' separates sections.");
+    }
+
+    private Task<CommandResult> ImportAsync(string layout = "--layout keys") =>
+        _tool.WithInput(Stored).SucceedAsync(["config", "import", "-", .. layout.Split(' ')]);
+
+    private Task<CommandResult> RunAsync(string command) => _tool.RunAsync(["config", .. command.Split(' ')]);
+}
