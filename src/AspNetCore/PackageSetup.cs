@@ -20,7 +20,7 @@ internal sealed class PackageSetup : IStartupFilter
     /// <summary><c>Coordination.Recipes</c> calls this method by name, so that applications do not have to. Do not rename it.</summary>
     public static void Register(IServiceCollection services)
     {
-        services.TryAddScoped<RequestLocks>();
+        services.MarkRegistered<RequestLocks>().TryAddScoped<RequestLocks>();
         services.TryAddScoped<IDistributedLockHandle, InjectedHandle>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PackageSetup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockResponses>());

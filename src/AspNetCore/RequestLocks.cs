@@ -43,7 +43,7 @@ internal sealed class RequestLocks
     }
 
     public static RequestLocks Of(HttpContext context) =>
-        context.RequestServices.GetService<RequestLocks>() ?? throw PackageSetup.NotRegistered();
+        context.RequestServices.GetIfMarked<RequestLocks>() ?? throw PackageSetup.NotRegistered();
 
     /// <summary>Runs an endpoint from parameter binding to the end of its result, and then releases its locks.</summary>
     public async Task RunAsync(HttpContext context, RequestDelegate endpoint)

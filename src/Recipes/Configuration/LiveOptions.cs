@@ -24,7 +24,7 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
         else if (type != typeof(ConsistentOptionsFactory<>))
             Inner = ActivatorUtilities.CreateInstance(s, type.IsGenericTypeDefinition ? type.MakeGenericType(typeof(TOptions)) : type);
 
-        foreach ((_, string name, _) in s.GetServices<LiveOptionsBinding>().Where(static binding => binding.Type == typeof(TOptions)))
+        foreach ((_, string name, _) in s.GetAllIfMarked<LiveOptionsBinding>().Where(static binding => binding.Type == typeof(TOptions)))
         {
             IOptionsChangeTokenSource<TOptions>[] sources = [.. s.GetServices<IOptionsChangeTokenSource<TOptions>>().Where(source => (source.Name ?? "") == name)];
             Instances[name] = new(guards.Of(typeof(TOptions), name), this, name, sources.Select(static source => source.GetChangeToken()));

@@ -165,7 +165,8 @@ public static class CoordinationConfigurationBuilderExtensions
         {
             services.AddSingleton<IOptionsChangeTokenSource<TOptions>>(
                 s => new ConfigurationChangeTokenSource<TOptions>(name, s.GetRequiredService<IConfiguration>()));
-            services.AddSingleton(new LiveOptionsBinding(typeof(TOptions), name, s => s.GetRequiredService<LiveOptionsFactory<TOptions>>().Instances[name]));
+            services.MarkRegistered<LiveOptionsBinding>()
+                .AddSingleton(new LiveOptionsBinding(typeof(TOptions), name, s => s.GetRequiredService<LiveOptionsFactory<TOptions>>().Instances[name]));
             services.TryAddKeyedSingleton(
                 name.Length == 0 ? null : name, (s, _) => s.GetRequiredService<IOptionsMonitor<TOptions>>().Observe(name, logger: s.RecipesLog()));
         }

@@ -41,7 +41,7 @@ public static class CoordinationHttpClientBuilderExtensions
             Directory(services, serviceKey),
             services.OptionsNamed<ServicePickerOptions>(name),
             services.GetCoordinationRecipeClock(),
-            serviceKey is null ? services.GetService<RecipeContext>() : services.GetKeyedService<RecipeContext>(serviceKey)));
+            serviceKey is null ? services.GetIfMarked<RecipeContext>() : services.GetKeyedService<RecipeContext>(serviceKey)));
 
         // PostConfigure runs after all other HttpClient configuration, so it also adjusts a primary handler that is set later.
         builder.Services.PostConfigure<HttpClientFactoryOptions>(name, static o => o.HttpMessageHandlerBuilderActions.Add(HandlerPipeline.Adjust));

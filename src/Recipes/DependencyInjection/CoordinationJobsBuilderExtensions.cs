@@ -100,7 +100,7 @@ public static class CoordinationJobsBuilderExtensions
         return builder;
 
         IHealthCheck Check(IServiceProvider services) =>
-            new JobHealthCheck([.. services.GetServices<JobRunner>().Where(runner => ReferenceEquals(runner.Context, services.Recipes(key)))]);
+            new JobHealthCheck([.. services.GetAllIfMarked<JobRunner>().Where(runner => ReferenceEquals(runner.Context, services.Recipes(key)))]);
     }
 
     private static ICoordinationBuilder Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TJob>(
@@ -141,7 +141,7 @@ public static class CoordinationJobsBuilderExtensions
                 new(context, store, options, services, job),
                 new(context, store, options.ApplicationName ?? services.GetService<IHostEnvironment>()?.ApplicationName ?? ""));
         });
-        builder.Services.AddSingleton(services => services.GetRequiredKeyedService<JobRunner>(own));
+        builder.Services.MarkRegistered<JobRunner>().AddSingleton(services => services.GetRequiredKeyedService<JobRunner>(own));
         builder.Services.AddSingleton(services =>
         {
             ScheduledJobOptions options = services.OptionsNamed<ScheduledJobOptions>(own);

@@ -112,7 +112,7 @@ public static class CoordinationRecipesBuilderExtensions
         services.AddRecipeOptions<LockOptions>(name, configure: null, static o => LockOptions.HoldTimeViolation(o.MaximumHoldTime));
         if (key is null)
         {
-            services.TryAddSingleton(s => NewContext(s, s.GetRequiredService<ICoordinationClient>(), name));
+            services.MarkRegistered<RecipeContext>().TryAddSingleton(s => NewContext(s, s.GetRequiredService<ICoordinationClient>(), name));
             services.TryAddSingleton<IDistributedLockProvider>(s => NewLocks(s, key, name));
             AspNetCorePackage.AddTo(services);
         }

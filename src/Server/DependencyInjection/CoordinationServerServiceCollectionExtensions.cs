@@ -47,6 +47,9 @@ public static class CoordinationServerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<CoordinationServerOptions>().Configure(configure ?? (static _ => { }));
+
+        // Register the default, because some containers try to build an optional parameter whose class is not registered.
+        services.TryAddSingleton(new HostedServerStart(IsEarly: false));
         services.TryAddSingleton<HostedCoordinationServer>();
         services.TryAddSingleton<IHostedServer>(static provider => provider.GetRequiredService<HostedCoordinationServer>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, HostedCoordinationServer>(

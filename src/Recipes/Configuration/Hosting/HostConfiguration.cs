@@ -20,7 +20,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
 
     /// <summary>The sources that <c>AddConfiguration</c> added. The configuration does not list a provider that another one wraps.</summary>
-    private readonly CoordinationConfigurationSource[] _sources = [.. services.GetServices<AddedSource>().Select(static added => added.Source)];
+    private readonly CoordinationConfigurationSource[] _sources = [.. services.GetAllIfMarked<AddedSource>().Select(static added => added.Source)];
     private readonly IConfiguration? _configuration = services.GetService<IConfiguration>();
     private readonly OptionsGuards _guards = services.GetRequiredService<OptionsGuards>();
     private readonly CancellationTokenSource _stop = new();
@@ -28,7 +28,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private int _isRetrying;
 
     /// <summary>Use it only after the first load, because it creates the services of the options' setup code.</summary>
-    private LiveOptions[] Live => field ??= [.. services.GetServices<LiveOptionsBinding>().Select(binding => binding.Resolve(services))];
+    private LiveOptions[] Live => field ??= [.. services.GetAllIfMarked<LiveOptionsBinding>().Select(binding => binding.Resolve(services))];
 
     private IEnumerable<CoordinationConfigurationProvider> Providers =>
         _sources.SelectMany(static source => source.Registration.Providers.Keys).Union(FindIn(_configuration));
@@ -52,7 +52,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         source.Registration.EarlyReads = new(configuration);
         if (source.Registration.Immediate is null)
             source.Registration.EarlyAssignments = new(configuration);
-        services.AddSingleton(new AddedSource(source));
+        services.MarkRegistered<AddedSource>().AddSingleton(new AddedSource(source));
         AddTo(services);
     }
 
