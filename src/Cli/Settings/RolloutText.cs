@@ -35,7 +35,7 @@ internal static class RolloutText
 
         string unknown = Count(RolloutState.Unknown) is > 0 and var count ? Invariant($", {count} unknown") : "";
         int warnedCount = instances.Count(static instance => instance is { State: RolloutState.Applied, Warnings.Count: > 0 });
-        int uncheckedCount = instances.Count(static instance => instance is { State: RolloutState.Applied, NotChecked.Count: > 0 });
+        int uncheckedCount = instances.Count(static instance => RootStatus.NotCheckedIn(instance).Any());
         string warned = (warnedCount, uncheckedCount) switch
         {
             (0, 0) => "",

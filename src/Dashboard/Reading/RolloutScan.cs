@@ -13,17 +13,19 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
 {
     private const int MaxListed = 10;
 
+    /// <summary>The number of keys after which an instance cuts off its list of those that it has not checked.</summary>
+    private const int FullList = 50;
+
     /// <summary>Each distinct warning, with the instances that report it.</summary>
     public ILookup<ConfigurationWarning, ConfigurationInstance> Warnings =>
         Instances.SelectMany(static instance => instance.Warnings, static (instance, warning) => (instance, warning))
             .ToLookup(static pair => pair.warning, static pair => pair.instance);
 
-    /// <summary>The changed keys that an instance applied without creating options from them.</summary>
-    public string[] NotChecked =>
-    [
-        .. Instances.Where(static instance => instance.State == RolloutState.Applied)
-            .SelectMany(static instance => instance.NotChecked).Distinct(StringComparer.OrdinalIgnoreCase),
-    ];
+    /// <summary>The changed keys that an instance applied, and from which none is known to have created options.</summary>
+    public string[] NotChecked => [.. Instances.SelectMany(NotCheckedIn).Distinct(StringComparer.OrdinalIgnoreCase)];
+
+    public static IEnumerable<string> NotCheckedIn(ConfigurationInstance instance) =>
+        instance.State == RolloutState.Applied ? instance.NotChecked.Except(instance.CheckedByAny, StringComparer.OrdinalIgnoreCase) : [];
 
     public static async Task<RootStatus> ReadAsync(ZnodePath root, Func<Task<IReadOnlyList<ConfigurationInstance>>> read)
     {
@@ -41,7 +43,12 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
     public RootStatus After(ConfigurationCommit commit)
     {
         HashSet<string> changed = new(commit.Changes.Select(static change => change.Key), StringComparer.OrdinalIgnoreCase);
-        return this with { Instances = [.. Instances.Select(instance => instance with { NotChecked = [.. instance.NotChecked.Where(changed.Contains)] })] };
+        string[] removed = [.. changed.Where(key => !commit.Plan.After.Values.ContainsKey(key))];
+        return this with { Instances = [.. Instances.Select(instance => instance with { NotChecked = KeysOf(instance), DeletedKeys = removed })] };
+
+        // If this change has filled the list, any of its other keys may have been cut off.
+        string[] KeysOf(ConfigurationInstance instance) =>
+            instance.NotChecked.Count(changed.Contains) >= FullList ? [.. changed] : [.. instance.NotChecked.Where(changed.Contains)];
     }
 
     /// <summary>Counts the instances in each state, and lists a limited number of those that have not applied the configuration.</summary>
@@ -63,7 +70,10 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
                 ["state"] = instance.State == RolloutState.Rejected ? "rejected" : "unknown",
                 ["reason"] = instance.Reason,
             })),
-        ["notChecked"] = ViewJson.List(NotChecked.Select(static key => (JsonNode)key)),
+        ["notChecked"] = ViewJson.List(Instances
+            .SelectMany(static instance => NotCheckedIn(instance).Except(instance.DeletedKeys, StringComparer.OrdinalIgnoreCase))
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .Select(static key => (JsonNode)key)),
         ["warningCount"] = Warnings.Count,
         ["warnings"] = ViewJson.List(Warnings.Take(MaxListed).Select(static instances => new JsonObject
         {

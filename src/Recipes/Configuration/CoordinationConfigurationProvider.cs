@@ -386,11 +386,14 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, isConfirmed: !mayUseFile);
         long? lastGood = report?.Rejection is null ? null : History.LastGoodZxid(verdict?.Rejections ?? []);
         string[] notChecked = History.NotChecked;
+        string[] read = History.Checked;
+        ConfigurationValues stored = Values;
         _describe = () =>
         {
             ConfigurationWarning[] warnings = verdict?.WarningsOf(this) ?? [];
             Log.Warn(warnings);
-            return report is null ? null : report with { Warnings = warnings, NotChecked = notChecked, LastGoodZxid = lastGood };
+            string[] checkedKeys = Array.FindAll(read, key => verdict?.IsOverridden(stored, key) == false);
+            return report is null ? null : report with { Warnings = warnings, NotChecked = notChecked, Checked = checkedKeys, LastGoodZxid = lastGood };
         };
     }
 

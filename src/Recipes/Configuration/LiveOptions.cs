@@ -53,16 +53,24 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
 /// <param name="currentTokens">Yields the current change tokens whenever it is enumerated.</param>
 internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, string name, IEnumerable<IChangeToken> currentTokens)
 {
-    private static readonly ConditionalWeakTable<object, OptionsGuard> Guards = [];
+    private static readonly ConditionalWeakTable<object, Origin> Origins = [];
 
     private readonly Lock _gate = new();
     private IChangeToken[] _tokens = [];
-    private object? _valid;
+    private volatile object? _valid;
 
     public OptionsGuard Guard => guard;
 
+    public string Name => name;
+
+    /// <summary>The last valid object. Reading it runs no setup code and takes no lock.</summary>
+    public object? Valid => _valid;
+
     /// <summary>Finds the guard of a live options object for code that has only a monitor. Returns null for any other object.</summary>
-    public static OptionsGuard? GuardOf(object? options) => options is not null && Guards.TryGetValue(options, out OptionsGuard? found) ? found : null;
+    public static OptionsGuard? GuardOf(object? options) => OriginOf(options)?.Guard;
+
+    /// <summary>Finds the run that created a live options object. Returns null for any other object.</summary>
+    public static OptionsAttempt? RunOf(object? options) => OriginOf(options)?.Run;
 
     public object Get()
     {
@@ -73,9 +81,10 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
 
             // Get the change tokens before binding, so that a change during binding causes the options to be bound again.
             _tokens = [.. currentTokens];
-            _valid = guard.Resolve(setup, OptionsAttempt.Run(setup, name), _valid);
-            Guards.AddOrUpdate(_valid, guard);
-            return _valid;
+            object valid = guard.Resolve(setup, OptionsAttempt.Run(setup, name), _valid);
+            Origins.AddOrUpdate(valid, new(guard, guard.Successes.FirstOrDefault()));
+            _valid = valid;
+            return valid;
         }
     }
 
@@ -93,4 +102,8 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
             return new($"The configuration for {guard.Label} is invalid: {error.Message}", error);
         }
     }
+
+    private static Origin? OriginOf(object? options) => options is not null && Origins.TryGetValue(options, out Origin? found) ? found : null;
+
+    private sealed record Origin(OptionsGuard Guard, OptionsAttempt? Run);
 }

@@ -110,6 +110,26 @@ public sealed class ConfigurationTests
         Assert.Equal((1, 0, """["Policy"]"""), ((int)rollout["applied"]!, (int)rollout["warningCount"]!, rollout["notChecked"]!.ToJsonString()));
     }
 
+    [Theory]
+    [InlineData(""" "zxids":{"/orders":9223372036854775807},"checked":["mail:batch"]""", "Policy")]
+    [InlineData(""" "zxids":{"/orders":9223372036854775807},"notChecked":[]""", "Mail:Batch Policy")]
+    [InlineData(""" "zxids":{"/orders":1},"checked":["Mail:Batch"]""", "Mail:Batch Policy")]
+    [InlineData(""" "zxids":{"/billing":0},"checked":["Mail:Batch"]""", "Mail:Batch Policy")]
+    public async Task The_page_omits_deleted_keys_and_those_whose_current_value_another_instance_has_checked(string otherReport, string listed)
+    {
+        const string Instance = """ "application":"orders","host":"h","processId":1,"layout":2""";
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/orders/mail.batch", "50");
+        await site.CreateAsync("/config/orders/Policy", "Amdin");
+        await site.CreateAsync("/:config-status/%2Fconfig/other", $"{{{Instance},{otherReport}}}");
+        await site.CreateAsync(
+            "/:config-status/%2Fconfig/instance", $$"""{ {{Instance}},"zxids":{"/orders":9223372036854775807},"notChecked":["Mail:Batch","Deleted","Policy"]}""");
+
+        JsonNode page = await site.ViewAsync("configuration", static data => data["roots"]!.AsArray().Count > 0);
+
+        Assert.Equal(listed.Split(' '), page["roots"]![0]!["notChecked"]!.AsArray().GetValues<string>());
+    }
+
     private static async Task SaveAsync(Site site, object change)
     {
         (HttpStatusCode status, string body) = await site.PostAsync("save", change);

@@ -2,6 +2,8 @@ using System.ComponentModel.DataAnnotations;
 using Autofac;
 using Autofac.Extensions.DependencyInjection;
 using Autofac.Features.ResolveAnything;
+using Coordination.Client;
+using Coordination.Recipes;
 using Lamar.Microsoft.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -61,6 +63,31 @@ public sealed class ContainerTests : ApplicationFixture
         Assert.Equal(19, App.Services.GetRequiredService<IOptions<Prices>>().Value.Vat);
         await AssertQuietAsync();
         Assert.Equal(1, runs);
+    }
+
+    [Theory]
+    [InlineData("Autofac")]
+    [InlineData("Lamar")]
+    public async Task A_change_to_live_options_warns_only_after_IOptions_has_returned_them(string container)
+    {
+        await BuildAsync(Source.Server, ["Prices:Vat=19"], builder =>
+        {
+            Use(container, builder);
+            builder.AddCoordination().AddLiveOptions<Prices>("Prices");
+        });
+        App.MapGet("/live", static (HttpContext context) => context.RequestServices.GetRequiredService<IOptionsSnapshot<Prices>>().Value.Vat);
+        App.MapGet("/first", static (HttpContext context) => context.RequestServices.GetRequiredService<IOptions<Prices>>().Value.Vat);
+        await App.StartAsync();
+        Assert.Equal("19", await GetAsync("/live"));
+        await ChangeAsync("Prices:Vat=20");
+        Assert.Equal("20", await GetAsync("/first"));
+        await AssertQuietAsync();
+
+        ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(App.Services.GetRequiredService<ICoordinationClient>(), "/config");
+        await App.Services.GetRequiredService<IConfigurationWriter>().SetAsync("Prices:Vat", "21");
+
+        Assert.Equal("Prices:Vat", Assert.Single(Assert.Single(await rollout.WaitAsync(Hang.Limit)).Warnings).Key);
+        Assert.Equal(("20", "21"), (await GetAsync("/first"), await GetAsync("/live")));
     }
 
     [Fact]

@@ -12,17 +12,25 @@ internal sealed class ValueHistory(SnapshotProvider provider)
     /// <summary>The keys that changed while the instance ran and from which no options were created, newest first.</summary>
     public string[] NotChecked { get; private set; } = [];
 
+    /// <summary>The keys that changed while the instance ran and from whose current value options were created, newest first.</summary>
+    public string[] Checked { get; private set; } = [];
+
     public static long NextSequence() => Interlocked.Increment(ref Counter[0]);
 
-    public void RecordChange(string[] keys) =>
+    public void RecordChange(string[] keys)
+    {
+        Checked = [.. Checked.Except(keys, StringComparer.OrdinalIgnoreCase)];
         NotChecked = [.. keys.Union(NotChecked.Take(InstanceReport.MaxListed), StringComparer.OrdinalIgnoreCase)];
+    }
 
     public void RecordApplied(ConfigurationValues values, long zxid) =>
         _applied = [new(values, zxid, NextSequence()), .. _applied.Where(old => old.Values != values).Take(MaxApplied)];
 
     public void RecordReads(ConfigurationValues values, OptionsAttempt[] successes)
     {
-        NotChecked = Array.FindAll(NotChecked, key => !ReadersOf(key).Any(run => HasSeen(run, key)));
+        string[] read = Array.FindAll(NotChecked, key => ReadersOf(key).Any(run => HasSeen(run, key)));
+        NotChecked = [.. NotChecked.Except(read, StringComparer.OrdinalIgnoreCase)];
+        Checked = [.. read.Concat(Checked).Take(InstanceReport.MaxChecked)];
 
         bool HasSeen(OptionsAttempt run, string key) => !run.Values.Of(provider).Differs(values, key);
 

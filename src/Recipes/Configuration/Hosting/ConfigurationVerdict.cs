@@ -29,6 +29,9 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         || failure.Attempt.Reads.Touch(provider.State.Approved)
         || !guards.Providers().Any(other => failure.Attempt.Reads.Touch(other.Values)));
 
+    /// <summary>Whether options get another value than the stored one, so that their read of a key did not check it.</summary>
+    public bool IsOverridden(ConfigurationValues stored, string key) => stored.Keys.TryGetValue(key, out string? value) && guards.Configuration![key] != value;
+
     public ConfigurationWarning[] WarningsOf(CoordinationConfigurationProvider provider)
     {
         using var scope = new SnapshotScope();
@@ -53,6 +56,7 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
             .. SourceConflicts.Find(stored, guards.Configuration!).Concat(ofBinding)
                 .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
                 .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase),
+            .. guards.Frozen.SelectMany(options => options.Warnings(provider, guards.Configuration!)),
         ];
     }
 }

@@ -48,6 +48,16 @@ public sealed record ConfigurationInstance
     /// <summary>Gets the last 50 changed keys from which the instance has created no options. Versions before 0.4.0 report none.</summary>
     public IReadOnlyList<string> NotChecked { get; init; } = [];
 
+    /// <summary>Gets the keys in <see cref="NotChecked"/> that are no longer stored, if the instance has applied the configuration.</summary>
+    public IReadOnlyList<string> DeletedKeys { get; init; } = [];
+
+    /// <summary>Gets the changed keys whose current value this instance, or another one that reads the same znodes, has checked.</summary>
+    /// <remarks>
+    /// Only instances that have applied the configuration count, each with up to 500 keys that changed while it ran. Versions before 0.7.0
+    /// report none.
+    /// </remarks>
+    public IReadOnlyList<string> CheckedByAny { get; init; } = [];
+
     /// <summary>Gets the zxid of the last configuration that a rejecting instance could use, or <see langword="null"/> if it is not known.</summary>
     public long? LastGoodZxid { get; init; }
 }

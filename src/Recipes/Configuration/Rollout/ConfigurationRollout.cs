@@ -120,11 +120,23 @@ public sealed class ConfigurationRollout
             }
         }
 
-        return [.. results.Select(static result => result.Instance)
+        return [.. WithKeyDetails(results, target)
             .OrderBy(static instance => instance.Application, StringComparer.Ordinal)
             .ThenBy(static instance => instance.Host, StringComparer.Ordinal)
             .ThenBy(static instance => instance.ProcessId)];
     }
+
+    /// <summary>Adds the checked and the deleted keys. In other Spring Cloud contexts, the same key can have another value.</summary>
+    private static IEnumerable<ConfigurationInstance> WithKeyDetails(List<Result> results, RolloutTarget target) =>
+        from result in results
+        group result by (result.Applied?.Layout, string.Join('\n', result.Applied?.Zxids.Keys ?? [])) into peers
+        let checkedKeys = peers.SelectMany(static peer => InstanceReport.CleanChecked(peer.Applied?.Checked)).Distinct(StringComparer.OrdinalIgnoreCase).ToArray()
+        from peer in peers
+        select peer.Instance with
+        {
+            CheckedByAny = checkedKeys,
+            DeletedKeys = [.. peer.Instance.NotChecked.Where(key => peer.Applied is { } report && !target.IsStored(report, key))],
+        };
 
     private static async Task<List<Result>> CompareAsync(Entry[] expected, Entry[] current, RolloutTarget target, CancellationToken cancellationToken)
     {
@@ -143,7 +155,7 @@ public sealed class ConfigurationRollout
             else
             {
                 (RolloutState state, string? reason, bool isPending) = await target.CompareAsync(report, entry.Stat.Mzxid, cancellationToken);
-                results.Add(new(entry.Describe(state, reason), isPending));
+                results.Add(new(entry.Describe(state, reason), isPending, state == RolloutState.Applied ? report : null));
             }
         }
 
@@ -197,7 +209,8 @@ public sealed class ConfigurationRollout
     /// <summary>The subtree that is written, relative to the root, and the layout of the write.</summary>
     private sealed record Scope(string Subtree, ConfigurationLayout Layout);
 
-    private sealed record Result(ConfigurationInstance Instance, bool IsPending);
+    /// <param name="Applied">The report, if the instance has applied the configuration.</param>
+    private sealed record Result(ConfigurationInstance Instance, bool IsPending, InstanceReport? Applied = null);
 
     private sealed record Entry(ZnodePath Path, ZnodeStat Stat, InstanceReport? Report)
     {

@@ -23,9 +23,14 @@ internal sealed record InstanceReport(
     IReadOnlyList<ConfigurationWarning?>? Warnings = null)
 {
     public const int MaxListed = 50;
+    public const int MaxChecked = 500;
+    private const int MaxCheckedLength = 200;
     private const int MaxTextLength = 500;
 
     public IReadOnlyList<string?>? NotChecked { get; init; }
+
+    /// <summary>The changed keys from whose current value the instance has created options. Versions before 0.7.0 report none.</summary>
+    public IReadOnlyList<string?>? Checked { get; init; }
 
     public long? LastGoodZxid { get; init; }
 
@@ -46,6 +51,10 @@ internal sealed record InstanceReport(
     }
 
     public static string[] Clean(IEnumerable<string?>? keys) => [.. keys?.OfType<string>().Take(MaxListed).Select(Clean) ?? []];
+
+    /// <summary>Limits the checked keys. It omits a key instead of shortening it, because the result could match another key.</summary>
+    public static string[] CleanChecked(IEnumerable<string?>? keys) =>
+        [.. keys?.OfType<string>().Where(static key => key.Length <= MaxCheckedLength && !key.Any(char.IsControl)).Take(MaxChecked) ?? []];
 
     /// <returns>Null if the data is not a report.</returns>
     public static InstanceReport? TryParse(ReadOnlySpan<byte> data)
@@ -83,6 +92,9 @@ internal sealed record InstanceReport(
         json.WriteEndArray();
         json.WriteStartArray("notChecked");
         Array.ForEach(Clean(NotChecked), json.WriteStringValue);
+        json.WriteEndArray();
+        json.WriteStartArray("checked");
+        Array.ForEach(CleanChecked(Checked), json.WriteStringValue);
         json.WriteEndArray();
         if (LastGoodZxid is { } zxid)
             json.WriteNumber("lastGoodZxid", zxid);

@@ -9,6 +9,8 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
 {
     /// <summary>The zxid of each subtree, or null if this client cannot read it.</summary>
     private readonly Dictionary<string, long?> _zxids = new(StringComparer.Ordinal);
+    private readonly Dictionary<ZnodePath, SubtreeSnapshot> _snapshots = [];
+    private readonly Dictionary<(ZnodePath, ConfigurationLayout), HashSet<string>> _keys = [];
 
     /// <summary>Determines from an instance's report whether the instance has reached the target.</summary>
     /// <param name="writtenAt">The mzxid of the report's znode.</param>
@@ -23,7 +25,7 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
         foreach ((string subtree, long processed) in report.Zxids)
         {
             if (!_zxids.TryGetValue(subtree, out long? target))
-                _zxids[subtree] = target = await ReadAsync(subtree == "/" ? root : root / subtree, cancellationToken);
+                _zxids[subtree] = target = await ReadAsync(PathOf(subtree), cancellationToken);
             if (target is null)
                 return (RolloutState.Unknown, "This client has no permission to read the instance's configuration.", false);
 
@@ -38,11 +40,30 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
         return (RolloutState.Unknown, "The instance has not confirmed the latest change." + (report.ReadFailed ? $" {rejection}" : ""), true);
     }
 
+    /// <summary>Whether a reported key is stored. The instance must have reached the target, so that its subtrees have been read.</summary>
+    public bool IsStored(InstanceReport report, string key) => report.Zxids.Keys.Any(subtree => KeysOf(PathOf(subtree), report.Layout).Contains(key));
+
+    private ZnodePath PathOf(string subtree) => subtree == "/" ? root : root / subtree;
+
+    private HashSet<string> KeysOf(ZnodePath subtree, ConfigurationLayout reported)
+    {
+        if (!_keys.TryGetValue((subtree, reported), out HashSet<string>? names))
+        {
+            var keys = new ConfigurationKeys([subtree], reported, warn: static _ => { });
+            keys.Apply(new(_snapshots[subtree].Znodes.ToDictionary(static znode => znode.Path, static znode => (Znode?)znode), IsComplete: true));
+            names = new(keys.Values.Keys.Keys.Select(InstanceReport.Clean), StringComparer.OrdinalIgnoreCase);
+            _keys[(subtree, reported)] = names;
+        }
+
+        return names;
+    }
+
     private async Task<long?> ReadAsync(ZnodePath subtree, CancellationToken cancellationToken)
     {
         try
         {
             SubtreeSnapshot snapshot = await SubtreeSnapshot.ReadAsync(client, [subtree], cancellationToken);
+            _snapshots[subtree] = snapshot;
             return snapshot.Znodes.Select(InstanceReport.ZxidOf).DefaultIfEmpty().Max();
         }
         catch (AccessDeniedException)
