@@ -89,7 +89,7 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
 
     /// <summary>
     /// Returns a function that gets the object that <c>IOptions</c> has cached, without creating one. The result is null if the application
-    /// has its own <c>IOptions</c>. A wrapper could shadow that one, and version 11 validates asynchronously only with the standard type.
+    /// has its own <c>IOptions</c>. It reads a field, because registering a wrapper would hide the application's own implementation.
     /// </summary>
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, StandardOptions, "Microsoft.Extensions.Options")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their generic code.")]

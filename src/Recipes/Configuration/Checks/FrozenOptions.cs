@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -30,11 +29,10 @@ internal sealed class FrozenOptions(LiveOptions live, Func<object?> returned)
         ];
 
         // A changed key can leave the object as it is, for example if it repeats the default of its property.
-        Type type = live.Guard.Type;
-        Type? onlyKnownType = RuntimeFeature.IsDynamicCodeSupported ? null : type;
-        if (missed.Length == 0 || OptionsState.Comparer.Equals(new(frozen, onlyKnownType), new(current, onlyKnownType)))
+        if (missed.Length == 0 || FieldComparison.ProvesEqual(frozen, current))
             return [];
 
+        Type type = live.Guard.Type;
         return missed.Select(key => new ConfigurationWarning(
             key, $"'{key}' has changed, but IOptions<{type.Name}> keeps its first value. Use IOptionsMonitor<{type.Name}>, or restart the instance."));
 

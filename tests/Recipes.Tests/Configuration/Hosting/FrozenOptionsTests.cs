@@ -74,6 +74,18 @@ public sealed class FrozenOptionsTests : HostFixture
         Assert.Equal(50, Assert.IsType<OwnOptions<Mail>>(host.Services.GetRequiredService<IOptions<Mail>>()).Value.Batch);
     }
 
+    [Fact]
+    public async Task The_check_runs_no_code_of_the_options()
+    {
+        using IHost host = await StartAsync("""{"Mail": {"Batch": 10}}""");
+        Mail frozen = Frozen(host);
+
+        ConfigurationInstance instance = await ChangeAsync("""{"Mail": {"Batch": 50, "Unrelated": 1}}""");
+
+        Assert.False(frozen.Connection.IsValueCreated || Current<Mail>(host).Connection.IsValueCreated);
+        Assert.Equal(["Mail:Batch"], instance.Warnings.Select(static warning => warning.Key));
+    }
+
     private static Mail Frozen(IHost host) => host.Services.GetRequiredService<IOptions<Mail>>().Value;
 
     private async Task<IHost> StartAsync(string stored, Action<IServiceCollection>? add = null)
@@ -105,6 +117,8 @@ public sealed class FrozenOptionsTests : HostFixture
         public string? Password { get; set; }
 
         public IList<string> Hosts { get; } = [];
+
+        public Lazy<string> Connection { get; } = new(static () => "open");
     }
 
     public sealed class Plain
