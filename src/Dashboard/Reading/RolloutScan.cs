@@ -24,8 +24,15 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
     /// <summary>The changed keys that an instance applied, and from which none is known to have created options.</summary>
     public string[] NotChecked => [.. Instances.SelectMany(NotCheckedIn).Distinct(StringComparer.OrdinalIgnoreCase)];
 
-    public static IEnumerable<string> NotCheckedIn(ConfigurationInstance instance) =>
-        instance.State == RolloutState.Applied ? instance.NotChecked.Except(instance.CheckedByAny, StringComparer.OrdinalIgnoreCase) : [];
+    /// <summary>Returns the keys to show for an instance, followed by a remark if its list is full.</summary>
+    public static IEnumerable<string> NotCheckedIn(ConfigurationInstance instance)
+    {
+        if (instance.State != RolloutState.Applied)
+            return [];
+
+        IEnumerable<string> keys = instance.NotChecked.Except(instance.CheckedByAny, StringComparer.OrdinalIgnoreCase);
+        return instance.NotChecked.Count < FullList ? keys : keys.Append(Invariant($"possibly keys beyond the {FullList} that an instance lists"));
+    }
 
     public static async Task<RootStatus> ReadAsync(ZnodePath root, Func<Task<IReadOnlyList<ConfigurationInstance>>> read)
     {
@@ -46,9 +53,9 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
         string[] removed = [.. changed.Where(key => !commit.Plan.After.Values.ContainsKey(key))];
         return this with { Instances = [.. Instances.Select(instance => instance with { NotChecked = KeysOf(instance), DeletedKeys = removed })] };
 
-        // If this change has filled the list, any of its other keys may have been cut off.
+        // A full list hides nothing if every key of the change is known to be checked.
         string[] KeysOf(ConfigurationInstance instance) =>
-            instance.NotChecked.Count(changed.Contains) >= FullList ? [.. changed] : [.. instance.NotChecked.Where(changed.Contains)];
+            changed.IsSubsetOf(instance.CheckedByAny) ? [] : [.. instance.NotChecked.Where(changed.Contains)];
     }
 
     /// <summary>Counts the instances in each state, and lists a limited number of those that have not applied the configuration.</summary>

@@ -45,7 +45,20 @@ public sealed class SharedRootTests : IAsyncLifetime
             $$"""{"application":"old","host":"h","processId":1,"layout":0,"zxids":{"/":{{long.MaxValue}}},"notChecked":{{JsonSerializer.Serialize(sales[..50])}}}""");
         _tool.WithInput(JsonSerializer.Serialize(sales.Append("Policy").ToDictionary(static key => key, static _ => 1)));
 
-        (await ChangeAsync("import", "-")).Expect(ExitCodes.Success, "not checked: Policy.").Expect(ExitCodes.Success, "2 applied (2 not checked)");
+        (await ChangeAsync("import", "-")).Expect(ExitCodes.Success, "not checked: Policy").Expect(ExitCodes.Success, "2 applied (2 not checked)");
+    }
+
+    [Fact]
+    public async Task The_status_says_that_a_full_list_may_hide_keys_but_a_change_whose_keys_were_all_checked_does_not()
+    {
+        using IHost api = Build("Sales"), worker = Build("Mail");
+        await ChangeAsync("set", "Policy", "Amdin");
+        string[] keys = [.. from i in Enumerable.Range(0, 60) from section in (string[])["Sales", "Mail"] select $"{section}:Rate{i}"];
+        _tool.WithInput(JsonSerializer.Serialize(keys.ToDictionary(static key => key, static _ => 1)));
+
+        (await ChangeAsync("import", "-")).Expect(ExitCodes.Success, "2 applied, 0 rejected.");
+
+        (await _tool.RunAsync("config", "status")).Expect(ExitCodes.Success, "2 not checked").Expect(ExitCodes.Success, "possibly keys beyond");
     }
 
     [Fact]
