@@ -75,6 +75,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         SettingStore.RequireValid(stored.Snapshot);
         ConfigurationPlan plan = stored.PlanSetSection(section.Key, section.Values);
         WarnOfLookalike(call, stored, section.Values.Keys.First());
+        await SectionAcls.CheckAsync(store.Client, section, plan, cancellationToken);
 
         // The user may expect a merge, or may have named the parent of the intended section.
         if (section.KeysLostIn(plan) is [_, ..] lost)

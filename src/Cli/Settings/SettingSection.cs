@@ -47,12 +47,13 @@ internal sealed record SettingSection(string Key, bool IsList, Dictionary<string
     }
 
     /// <summary>Returns the keys under the section that a plan removes, except for the old elements of a list that this one replaces.</summary>
-    public string[] KeysLostIn(ConfigurationPlan plan) =>
-    [
-        .. from change in plan.Changes
-           where change.Change == ConfigurationChangeKind.Removed && change.Key.Length > Key.Length
-           let child = change.Key[(Key.Length + 1)..].Split(':')[0]
-           where !IsList || !child.All(char.IsAsciiDigit)
-           select change.Key,
-    ];
+    public string[] KeysLostIn(ConfigurationPlan plan)
+    {
+        // Other numbers than 0, 1, 2 and so on are the keys of a dictionary.
+        HashSet<string> children = [.. plan.Before.Snapshot.Values.Keys.Where(IsUnder).Select(key => key[(Key.Length + 1)..].Split(':')[0])];
+        bool replacesList = IsList && Enumerable.Range(0, children.Count).All(index => children.Contains(Invariant($"{index}")));
+        return replacesList ? [] : [.. from change in plan.Changes where change.Change == ConfigurationChangeKind.Removed && IsUnder(change.Key) select change.Key];
+    }
+
+    private bool IsUnder(string key) => key.Length > Key.Length && SettingKeys.IsAtOrUnder(key, Key);
 }

@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Cli.Tests.Settings;
 
 public sealed class ConfigSectionTests : IAsyncLifetime
@@ -81,6 +83,32 @@ public sealed class ConfigSectionTests : IAsyncLifetime
         await ImportAsync();
 
         (await RunAsync("set Sales__Countries [1] --section")).Expect(ExitCodes.Success, "Only ':' separates sections.");
+    }
+
+    [Fact]
+    public async Task Numbered_keys_that_are_no_list_are_not_removed_without_confirmation()
+    {
+        await RunAsync("set Tenants:1001:Db a");
+
+        (await RunAsync("set Tenants [1] --section")).Expect(ExitCodes.Declined, "Remove 1 key");
+    }
+
+    [Theory]
+    [InlineData("Sales", """Sales {"a":1,"https://x/":"secret"}""", "stored outside")]
+    [InlineData("Sales", """Sales:New {"https://x/":"secret"}""", "stored outside")]
+    [InlineData("Sales", "Sales {}", "would delete it")]
+    [InlineData("Sales/CountriesUrl", """Sales {"CountriesUrl":null}""", "would delete it")]
+    [InlineData("Sales/Countries/0", """Sales:Countries ["DE","NL"]""", "another element")]
+    [InlineData("Sales/Countries", """Sales:Countries ["DE","NL"]""", null)]
+    [InlineData("Sales/CountriesUrl", """Sales {"CountriesUrl":"v","https://x/":1}""", null)]
+    [InlineData("Sales", """Sales {"Countries":[1,2,3,4],"Empty":null}""", null)]
+    public async Task A_section_is_refused_only_if_a_value_could_leave_its_acl(string restricted, string arguments, string? cause)
+    {
+        await ImportAsync();
+        await _tool.Client.SetAclAsync($"/config/{restricted}", [new(Permissions.All, "ip", "127.0.0.1")]);
+
+        for (int run = 0; run < 2; run++)
+            (await RunAsync($"set {arguments} --section --yes")).Expect(cause is null ? ExitCodes.Success : ExitCodes.Conflict, cause ?? "");
     }
 
     private Task<CommandResult> ImportAsync(string layout = "--layout keys") =>
