@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=${1:-0.6.0}
+version=${1:-0.7.0}
 case $version in
     0.1.0) release=66be34c127882e9ec20668b28ff4a53089ba9995 ;;
     0.1.1) release=77881be7b56441246fa3d1a08cb6593ff9a5107e ;;
@@ -14,6 +14,7 @@ case $version in
     0.4.0) release=c78380ce8028e1c1bf82a290dd3e3ab5a075191e ;;
     0.5.0) release=bfd91203d5d83fb5154b36b4946cb06c81f33531 ;;
     0.6.0) release=e128781b3e660e5df797b729397642be8aa64208 ;;
+    0.7.0) release=c2e156d09baf7ee02aa08a2c9246693dfa18048b ;;
     *) echo "There is no release $version." >&2; exit 2 ;;
 esac
 output=$PWD/artifacts/release/$version

@@ -28,6 +28,9 @@ public enum MemberKind
     /// <summary>The Coordination server of release 0.5.0. Only the full suite builds it.</summary>
     SixthRelease,
 
+    /// <summary>The Coordination server of release 0.6.0. Only the full suite builds it.</summary>
+    SeventhRelease,
+
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

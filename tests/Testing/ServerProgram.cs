@@ -74,6 +74,7 @@ public static class ServerProgram
         MemberKind.FourthRelease => "0.3.0",
         MemberKind.FifthRelease => "0.4.0",
         MemberKind.SixthRelease => "0.5.0",
+        MemberKind.SeventhRelease => "0.6.0",
         _ => ReleasedFiles.Latest,
     };
 

@@ -25,6 +25,8 @@ public sealed partial class ReleasedDataTests
 
     public static TheoryData<string> ReleasesWithGrowth => [.. ReleasedFiles.Since("0.6.0")];
 
+    public static TheoryData<string> ReleasesWithLastMembers => [.. ReleasedFiles.Since("0.7.0")];
+
     /// <summary>
     /// Both root znodes have the same kinds of children. One subtree is recovered from the snapshot, the other from the log.
     /// </summary>
@@ -227,14 +229,7 @@ public sealed partial class ReleasedDataTests
     public async Task Members_that_grew_with_an_earlier_release_stay_one_ensemble_with_their_first_member_lists(string release)
     {
         await using HostFolders hosts = new();
-        int[] ids = [1, 2, 3];
-        foreach (int id in ids)
-        {
-            hosts.CopyFrom(ReleasedFiles.PathOf(release, "grown", $"host-{id}"), id);
-            hosts.Deploy(id, [.. ids.Where(listed => listed == 1 || listed == id)]);
-            foreach (string file in Directory.GetFiles(hosts.PathOf(id, ""), "zoo.cfg.dynamic.*"))
-                Array.ForEach(ids, other => hosts.Edit(id, Path.GetFileName(file), $"127.0.0.{other}:2888:3888:participant", hosts.LineOf(other)));
-        }
+        DeployGrown(hosts, release);
 
         await hosts.StartAsync(1);
 
@@ -244,6 +239,42 @@ public sealed partial class ReleasedDataTests
         await hosts.WaitForZnodeAsync("/before-growth");
         await hosts.WaitForZnodeAsync("/after-growth");
         await hosts.CreateAsync("/after-upgrade");
+    }
+
+    /// <summary>The log, the snapshots and the dynamic files also list the members, so the first member loses them.</summary>
+    [Theory]
+    [MemberData(nameof(ReleasesWithLastMembers))]
+    public async Task A_member_finds_the_other_voters_in_the_last_member_list_of_an_earlier_release(string release)
+    {
+        await using HostFolders hosts = new();
+        DeployGrown(hosts, release);
+        Directory.Delete(hosts.PathOf(1, "data/version-2"), recursive: true);
+        hosts.DeleteSettings(1);
+        hosts.Deploy(1, 1);
+        hosts.Touch(1, "data/initialize");
+        hosts.Deploy(2, 1, 2, 3);
+        hosts.Deploy(3, 1, 2, 3);
+
+        await hosts.StartAsync(1);
+
+        Assert.False(await hosts.CanLeadAloneAsync(1));
+        await hosts.StartAsync(2, 3);
+        await hosts.WaitForZnodeAsync("/after-growth");
+    }
+
+    /// <summary>Copies the three hosts, moves their saved member lists to free ports, and gives each its first <c>zoo.cfg</c>.</summary>
+    private static void DeployGrown(HostFolders hosts, string release)
+    {
+        int[] ids = [1, 2, 3];
+        foreach (int id in ids)
+        {
+            hosts.CopyFrom(ReleasedFiles.PathOf(release, "grown", $"host-{id}"), id);
+            hosts.Deploy(id, [.. ids.Where(listed => listed == 1 || listed == id)]);
+            string folder = hosts.PathOf(id, "");
+            string[] lists = [.. Directory.GetFiles(folder, "zoo.cfg.dynamic.*"), .. Directory.GetFiles(hosts.PathOf(id, "data"), "members.last")];
+            foreach (string name in lists.Select(file => Path.GetRelativePath(folder, file)))
+                Array.ForEach(ids, other => hosts.Edit(id, name, $"127.0.0.{other}:2888:3888:participant", hosts.LineOf(other)));
+        }
     }
 
     private static void Configure(CoordinationServerOptions options)
@@ -370,7 +401,8 @@ public sealed partial class ReleasedDataTests
         public Relocation(string directory)
         {
             IEnumerable<string> files = Directory.GetFiles(directory, "zoo.cfg*", SearchOption.AllDirectories)
-                .Concat(Directory.GetFiles(directory, "ensemble.dynamic*", SearchOption.AllDirectories));
+                .Concat(Directory.GetFiles(directory, "ensemble.dynamic*", SearchOption.AllDirectories))
+                .Concat(Directory.GetFiles(directory, "members.last", SearchOption.AllDirectories));
             foreach (string file in files)
             {
                 string text = Port.Replace(File.ReadAllText(file), recorded => Replacement(recorded.Value));

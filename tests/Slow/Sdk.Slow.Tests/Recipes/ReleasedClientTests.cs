@@ -49,16 +49,18 @@ public abstract class ReleasedClientTests(string release)
         Assert.Null(await released.TryAcquireAsync("Lock", "file"));
     }
 
-    [Trait("Category", "Gate")]
-    public sealed class LatestRelease() : ReleasedClientTests(ReleasedFiles.Latest)
+    /// <summary>Adds the tests for release 0.6.0 and later.</summary>
+    public abstract class RecentRelease(string version) : ReleasedClientTests(version)
     {
+        private readonly string _version = version;
+
         [Theory]
         [MemberData(nameof(Pairs))]
         public async Task The_previous_version_reads_the_rest_of_a_record_that_names_its_work(ContenderNaming naming, bool isTraced)
         {
             await using EmbeddedServer server = await EmbeddedServer.StartAsync();
             await using var current = new VersionedLocks(release: null, server.ConnectionString, naming);
-            await using var released = new VersionedLocks(ReleasedFiles.Latest, server.ConnectionString, naming);
+            await using var released = new VersionedLocks(_version, server.ConnectionString, naming);
             using Activity request = new Activity("request").Start();
             using var listener = new ActivityListener
             {
@@ -93,4 +95,9 @@ public abstract class ReleasedClientTests(string release)
     public sealed class FifthRelease() : ReleasedClientTests("0.4.0");
 
     public sealed class SixthRelease() : ReleasedClientTests("0.5.0");
+
+    public sealed class SeventhRelease() : RecentRelease("0.6.0");
+
+    [Trait("Category", "Gate")]
+    public sealed class LatestRelease() : RecentRelease(ReleasedFiles.Latest);
 }

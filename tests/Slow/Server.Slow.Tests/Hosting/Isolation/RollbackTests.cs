@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(MemberKind.LatestRelease, false)]
     [InlineData(MemberKind.LatestRelease, true)]
+    [InlineData(MemberKind.SeventhRelease, true)]
     [InlineData(MemberKind.SixthRelease, true)]
     [InlineData(MemberKind.FifthRelease, true)]
     [InlineData(MemberKind.FourthRelease, true)]
@@ -19,6 +20,7 @@ public sealed class RollbackTests
 
     [Theory]
     [InlineData(MemberKind.LatestRelease)]
+    [InlineData(MemberKind.SeventhRelease)]
     [InlineData(MemberKind.SixthRelease)]
     [InlineData(MemberKind.FifthRelease)]
     [InlineData(MemberKind.FourthRelease)]
