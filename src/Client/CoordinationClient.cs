@@ -195,6 +195,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     }
 
     /// <summary>Starts closing the session gracefully and returns immediately.</summary>
+    /// <remarks>If the client is connected, the exit of the process waits up to two seconds for the session to close.</remarks>
     public void Dispose()
     {
         if (_lifetime.Owner is not null || !_lifetime.TryClose())

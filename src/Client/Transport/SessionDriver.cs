@@ -48,6 +48,8 @@ internal sealed class SessionDriver(
     /// <summary>The message of the authentication failure that closed the client, or null. Thread-safe.</summary>
     public string? AuthenticationFailure { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    public bool IsClosing => _close.HasBegun;
+
     private bool IsEstablished => _connection is { Stage: ConnectionStage.Established };
 
     private bool CanCloseGracefully => _plan.IsSwitching || _connection is { Stage: ConnectionStage.Established or ConnectionStage.ClosingSession };

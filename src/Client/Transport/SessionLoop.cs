@@ -264,6 +264,8 @@ internal sealed class SessionLoop
             _inbox.Drain(_requests);
             _driver.Abort();
             _wake.Dispose();
+            if (_driver.IsClosing)
+                ExitFlush.End();
         }
 
         _advances?.Dispose();
@@ -341,13 +343,20 @@ internal sealed class SessionLoop
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Starts closing the session gracefully. The I/O thread ends afterward.</summary>
+    /// <summary>Starts closing the session gracefully. The I/O thread ends afterward. Call it only once.</summary>
     public void BeginClose()
     {
         if (_inbox.TryCloseUnstarted())
+        {
             End();
-        else
-            Post(_driver.BeginClose);
+            return;
+        }
+
+        // The exit waits for the I/O thread to end, which it does at once without a connection. Sending alone is not enough: an exit with
+        // unread responses resets the connection, and the server may then never read the close request.
+        ExitFlush.Begin();
+        if (!_inbox.TryPost(_driver.BeginClose))
+            ExitFlush.End();
     }
 
     /// <summary>Ends the I/O thread and leaves the session alive.</summary>

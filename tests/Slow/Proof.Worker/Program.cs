@@ -22,6 +22,7 @@ internal static class Program
                 "contend" => ContendingProcess.RunAsync(settings, stop.Token),
                 "visit" => RecipeProcess.RunAsync(settings, stop.Token),
                 "exit" => ExitingProcess.RunAsync(settings, stop.Token),
+                "close" => ClosingProcess.RunAsync(settings, stop.Token),
                 "jobs" => JobProcess.RunAsync(settings, stop.Token),
                 "resource" => FencedResource.RunAsync(settings, stop.Token),
                 "silent" => SilentSockets.RunAsync(settings, stop.Token),

@@ -9,6 +9,9 @@ internal static class ExitingProcess
     public static async Task RunAsync(Settings settings, CancellationToken stop)
     {
         var client = CoordinationClient.Create(settings.Text("server"));
+        using CoordinationClient? second = settings.Flag("closesSecond") ? CoordinationClient.Create(settings.Text("server")) : null;
+        if (second is not null)
+            await second.ConnectAsync(stop);
         LockOptions options = new() { Naming = Enum.Parse<ContenderNaming>(settings.Text("naming")) };
         using IDistributedLockHandle handle = await client.CreateLock("/exit", options).AcquireAsync(cancellationToken: stop);
         Console.WriteLine("> held");
