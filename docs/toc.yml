@@ -28,6 +28,7 @@
     - href: recipes.md
     - href: recipes/locks.md
     - href: recipes/leadership.md
+    - href: recipes/partitions.md
     - href: recipes/configuration.md
     - href: recipes/configuration-checks.md
     - href: recipes/discovery.md

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -24,10 +25,22 @@ public interface IGroupProvider
 
     /// <summary>Creates a partitioner, which distributes partitions among processes.</summary>
     /// <param name="name">The name, relative to the base path. Use <c>/</c> to separate path segments.</param>
-    /// <param name="partitions">The names of all partitions. Every process must use the same set.</param>
+    /// <param name="partitions">The names of the partitions that this process can run.</param>
     /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The partitioner.</returns>
     IPartitioner CreatePartitioner(string name, IEnumerable<string> partitions, LockOptions? options = null);
+
+    /// <summary>Creates a partitioner, which distributes a changing set of partitions among processes.</summary>
+    /// <param name="name">The name, relative to the base path. Use <c>/</c> to separate path segments.</param>
+    /// <param name="partitions">
+    /// The source of the names. Each value is the complete list, and the process joins after the first. If the source fails, the last list
+    /// stays in effect, and the partitioner subscribes again after a delay. A null or empty name is logged and skipped.
+    /// </param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <returns>The partitioner.</returns>
+    [OverloadResolutionPriority(-1)]
+    IPartitioner CreatePartitioner(string name, IObservable<IEnumerable<string>> partitions, LockOptions? options = null) =>
+        throw new NotSupportedException("This provider supports only a fixed set of partitions.");
 }
 
 internal sealed class GroupProvider(RecipeContext context, ZnodePath basePath) : IGroupProvider
@@ -38,5 +51,8 @@ internal sealed class GroupProvider(RecipeContext context, ZnodePath basePath) :
         new PersistentNode(context, context.Names.ToPath(basePath, name), data, options ?? new PersistentNodeOptions());
 
     public IPartitioner CreatePartitioner(string name, IEnumerable<string> partitions, LockOptions? options = null) =>
+        new Partitioner(context, context.Names.ToPath(basePath, name), partitions, options ?? new LockOptions());
+
+    public IPartitioner CreatePartitioner(string name, IObservable<IEnumerable<string>> partitions, LockOptions? options = null) =>
         new Partitioner(context, context.Names.ToPath(basePath, name), partitions, options ?? new LockOptions());
 }

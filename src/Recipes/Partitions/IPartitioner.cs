@@ -5,19 +5,25 @@ namespace Coordination.Recipes;
 /// <summary>Represents a partition that is assigned to this process.</summary>
 /// <param name="Name">The name of the partition.</param>
 /// <param name="Hold">The lock on the partition. Use it for guarded transactions and fencing tokens.</param>
-public sealed record Partition(string Name, IFenced Hold);
+public sealed record Partition(string Name, IFenced Hold)
+{
+    /// <summary>
+    /// Gets a token that is canceled when the work should finish: the partition has moved or was removed, the process is stopping, or the lock
+    /// is lost. It marks the start of <see cref="PartitionedServiceOptions.GracePeriod"/>.
+    /// </summary>
+    public CancellationToken EndRequestedToken { get; init; }
+}
 
-/// <summary>Distributes a fixed set of partitions among the participating processes.</summary>
+/// <summary>Distributes partitions evenly among the processes that list them.</summary>
 /// <remarks>
-/// Partitions are assigned by rendezvous hashing, so when a process joins or leaves, only its own share moves. A partition moves to a new
-/// owner only after the previous owner has released it.
+/// When a process joins or leaves, only its own share moves. A partition moves to a new owner only after the previous owner has released it.
 /// </remarks>
 public interface IPartitioner
 {
     /// <summary>Joins the group and processes the assigned partitions until canceled.</summary>
     /// <param name="work">
     /// The delegate to run concurrently for each partition assigned to this process. Its token is canceled when the partition is
-    /// reassigned, its lock is lost or the partitioner stops. The partition is released when the delegate returns. If the delegate returns
+    /// reassigned or removed, its lock is lost or the partitioner stops. The partition is released when the delegate returns. If it returns
     /// or throws before its token is canceled, it is restarted after 1 second.
     /// </param>
     /// <param name="cancellationToken">

@@ -1,50 +1,65 @@
 using System.Collections.Immutable;
-using Coordination.Client;
-using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// Tracks which partitions belong to one member. It counts the members that outrank that member for each partition, so a join or a leave
-/// costs one hash per partition, whatever the size of the group. The member has no partitions while it is not in the group.
-/// </summary>
-/// <param name="members">The path of the group.</param>
+/// <summary>Decides which partitions one member runs. It runs only what it lists, and nothing while it is not in the group.</summary>
 /// <param name="self">The ID of the member.</param>
-internal sealed class PartitionOwnership(ZnodePath members, string self, string[] partitions) : SnapshotBuilder<ImmutableHashSet<string>>
+internal sealed class PartitionOwnership(string self)
 {
-    private readonly ulong[] _ownWeights = [.. partitions.Select(partition => RendezvousHash.Weight(self, partition))];
-    private readonly int[] _outrankedBy = new int[partitions.Length];
-    private readonly HashSet<string> _ids = new(StringComparer.Ordinal);
-    private readonly ImmutableHashSet<string>.Builder _won = partitions.ToImmutableHashSet(StringComparer.Ordinal).ToBuilder();
+    private string[] _owned = [];
+    private Ranking? _ranking;
 
-    protected override bool Apply(TreeChange change)
+    /// <summary>Returns the names of the member's partitions.</summary>
+    public HashSet<string> Update(PartitionGroupView view, PartitionSet set)
     {
-        if (change.Path == members)
-            return false;
-
-        Count(change.Path.Name, isMember: change.After is { } znode && Group.IsMember(znode));
-        return true;
+        _owned = [.. Assigned(view, set).Where(set.Contains)];
+        return _owned.Select(set.NameOf).ToHashSet(StringComparer.Ordinal);
     }
 
-    // Keep the current assignment while disconnected. Even if it is stale, each partition's lock prevents two concurrent owners.
-    protected override ImmutableHashSet<string>? Build(Freshness freshness) =>
-        freshness == Freshness.Suspended ? null : _ids.Contains(self) ? _won.ToImmutable() : [];
-
-    private void Count(string id, bool isMember)
+    private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set)
     {
-        if (!(isMember ? _ids.Add(id) : _ids.Remove(id)))
-            return;
+        if (!view.Members.ContainsKey(self))
+            return [];
 
-        for (int i = 0; i < partitions.Length; i++)
+        // A group that stops hashing continues its work until the first assignment is stored.
+        if (!view.UsesHashing)
+            return view.Assignment is { Shares.Length: > 0 } assignment ? assignment.PartitionsOf(self) : _owned;
+
+        if (_ranking is null || _ranking.Partitions != set.Keys)
+            _ranking = new(self, set.Keys);
+        return _ranking.WonAmong(view.Members);
+    }
+
+    /// <summary>
+    /// Counts the members that outrank one member for each partition, so a join or a leave costs one hash per partition, whatever the size
+    /// of the group.
+    /// </summary>
+    private sealed class Ranking(string self, string[] partitions)
+    {
+        private readonly ulong[] _ownWeights = [.. partitions.Select(partition => RendezvousHash.Weight(self, partition))];
+        private readonly int[] _outrankedBy = new int[partitions.Length];
+        private ImmutableDictionary<string, string> _counted = ImmutableDictionary<string, string>.Empty;
+
+        public string[] Partitions => partitions;
+
+        public IEnumerable<string> WonAmong(ImmutableDictionary<string, string> members)
         {
-            if (!RendezvousHash.Outranks((RendezvousHash.Weight(id, partitions[i]), id), (_ownWeights[i], self)))
-                continue;
+            Count(members, except: _counted, step: 1);
+            Count(_counted, except: members, step: -1);
+            _counted = members;
+            return partitions.Where((_, i) => _outrankedBy[i] == 0);
+        }
 
-            _outrankedBy[i] += isMember ? 1 : -1;
-            if (_outrankedBy[i] == 0)
-                _won.Add(partitions[i]);
-            else
-                _won.Remove(partitions[i]);
+        private void Count(ImmutableDictionary<string, string> members, ImmutableDictionary<string, string> except, int step)
+        {
+            foreach (string id in members.Keys.Where(id => !except.ContainsKey(id)))
+            {
+                for (int i = 0; i < partitions.Length; i++)
+                {
+                    if (RendezvousHash.Outranks((RendezvousHash.Weight(id, partitions[i]), id), (_ownWeights[i], self)))
+                        _outrankedBy[i] += step;
+                }
+            }
         }
     }
 }

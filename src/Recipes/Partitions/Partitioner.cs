@@ -1,50 +1,50 @@
-using System.Collections.Immutable;
+using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Layout: a group at <c>&lt;path&gt;/members</c>, and one lock per partition at <c>&lt;path&gt;/partitions/&lt;name&gt;</c>. The
-/// membership determines each partition's owner, and the lock ensures that the previous owner has stopped.
+/// Layout: a group at <c>&lt;path&gt;/members</c>, whose own znode holds the assignment, and one lock per partition at
+/// <c>&lt;path&gt;/partitions/&lt;name&gt;</c>. The assignment names each partition's owner, and the lock ensures that the previous owner has
+/// stopped.
 /// </summary>
-internal sealed class Partitioner : IPartitioner
+internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObservable<IEnumerable<string>> source, PartitionedServiceOptions options)
+    : IPartitioner
 {
-    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
-
-    private readonly RecipeContext _context;
-    private readonly Group _group;
-    private readonly (string Name, DistributedLock Lock)[] _partitions;
+    private readonly Group _group = new(context, path / PartitionGroupView.GroupName);
 
     public Partitioner(RecipeContext context, ZnodePath path, IEnumerable<string> partitions, LockOptions options)
+        : this(context, path, Observable.Return(Checked(partitions)), options)
     {
-        _context = context;
-        _group = new(context, path / "members");
-        LockOptions part = options.AsPart();
-        _partitions =
-        [
-            .. partitions.Distinct(StringComparer.Ordinal)
-                .Select(name => (name, new DistributedLock(context, name, LockName.ToPath(path / "partitions", name), part))),
-        ];
+    }
+
+    public Partitioner(RecipeContext context, ZnodePath path, IObservable<IEnumerable<string>> partitions, LockOptions options)
+        : this(context, path, partitions ?? throw new ArgumentNullException(nameof(partitions)), WithoutBackoff(options))
+    {
     }
 
     public async Task RunAsync(Func<Partition, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
         await LeaveContext.Now();
-        var shares = new Dictionary<string, Share>(StringComparer.Ordinal);
-        var ending = new Dictionary<string, Task>(StringComparer.Ordinal);
-        IPersistentNode member = _group.Join();
+        var member = new PartitionMember(context, _group, options.Identity ?? RecipeContext.DefaultIdentity);
+        var ownership = new PartitionOwnership(member.Id);
+        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work).RunAsync);
+        var keeper = new AssignmentKeeper(context, _group, member);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task keeping = keeper.RunAsync(stop.Token);
         try
         {
-            await _context.StandByUnderBuildToolAsync(cancellationToken);
-            string[] names = [.. _partitions.Select(static partition => partition.Name)];
-            IObservable<ImmutableHashSet<string>> assignments =
-                _context.KeepWatching(_group.Path, _group.Observe(() => new PartitionOwnership(_group.Path, member.Path.Name, names)));
-            await foreach (ImmutableHashSet<string> owned in assignments.ReadLatestAsync(static (_, newer) => newer, cancellationToken))
-                Divide(owned, shares, ending, work);
-
-            throw new ObjectDisposedException(nameof(ICoordinationClient));
+            await context.StandByUnderBuildToolAsync(cancellationToken);
+            PartitionGroupView? previous = null;
+            await foreach (PartitionState state in States().ReadLatestAsync(static (_, newer) => newer, cancellationToken))
+            {
+                keeper.Update(state);
+                workers.RunOnly(ownership.Update(state.View, state.Set));
+                LogMode(previous, state.View);
+                previous = state.View;
+            }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -52,103 +52,40 @@ internal sealed class Partitioner : IPartitioner
         }
         finally
         {
-            foreach ((string name, Share share) in shares)
-                ending[name] = share.DisposeAsync().AsTask();
+            Task stopped = workers.StopAsync();
+            await stop.CancelAsync();
+            await keeping.ConfigureAwait(RetryRules.NoThrow);
 
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
             await member.DisposeAsync();
-            await Task.WhenAll(ending.Values);
+            await stopped;
         }
     }
 
-    private void Divide(
-        ImmutableHashSet<string> owned, Dictionary<string, Share> shares, Dictionary<string, Task> ending,
-        Func<Partition, CancellationToken, Task> work)
+    private static string[] Checked(IEnumerable<string> partitions)
     {
-        foreach ((string name, DistributedLock guard) in _partitions)
-        {
-            bool isOwned = owned.Contains(name);
-            if (isOwned == shares.ContainsKey(name))
-                continue;
-            if (isOwned)
-            {
-                Task earlier = ending.GetValueOrDefault(name, Task.CompletedTask);
-                shares.Add(name, new(token => OwnAsync(name, guard, work, earlier, token)));
-            }
-            else if (shares.Remove(name, out Share? share))
-            {
-                ending[name] = share.DisposeAsync().AsTask();
-            }
-        }
+        ArgumentNullException.ThrowIfNull(partitions);
+        string[] names = [.. partitions];
+        foreach (string name in names)
+            ArgumentException.ThrowIfNullOrEmpty(name, nameof(partitions));
+        return names;
     }
 
-    private async Task OwnAsync(
-        string name, DistributedLock guard, Func<Partition, CancellationToken, Task> work, Task earlier, CancellationToken ended)
+    private static PartitionedServiceOptions WithoutBackoff(LockOptions options) =>
+        new() { Identity = options.Identity, Policy = options.Policy, MaxRestartDelay = TimeSpan.Zero };
+
+    // The watch completes only when the client is disposed.
+    private IObservable<PartitionState> States() => context.KeepWatching(_group.Path, PartitionGroupView.Observe(_group))
+        .Concat(Observable.Throw<PartitionGroupView>(new ObjectDisposedException(nameof(ICoordinationClient))))
+        .CombineLatest(new PartitionSource(context, path, source).Sets, static (view, set) => new PartitionState(view, set));
+
+    private void LogMode(PartitionGroupView? previous, PartitionGroupView view)
     {
-        // After a lost session, the lock is free although this process may still be stopping its earlier work on the partition.
-        await earlier.ConfigureAwait(RetryRules.NoThrow);
-        while (!ended.IsCancellationRequested)
-        {
-            try
-            {
-                await using LockHandle? hold = await TryAcquireAsync(guard, ended);
-                if (hold is null)
-                    return;
-                using CancellationTokenSource either = hold.CreateLinkedTokenSource(ended);
-                try
-                {
-                    await work(new(name, hold), either.Token);
-                }
-                catch (OperationCanceledException) when (either.IsCancellationRequested)
-                {
-                    // The work stopped as requested. A lost lock is logged where the loss is detected.
-                }
-            }
-            catch (OperationCanceledException) when (ended.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception e)
-            {
-                _context.Logger.PartitionWorkThrew(name, RestartDelay, e);
-            }
-
-            await Task.Delay(RestartDelay, _context.Time, ended)
-                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    /// <summary>
-    /// Acquires a partition's lock, or returns null if the client is disposed. The caller cannot simply catch
-    /// <c>ObjectDisposedException</c>, because the application's delegate can throw it too.
-    /// </summary>
-    private async Task<LockHandle?> TryAcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
-    {
-        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
-        using BackgroundLoop loop = _context.Loop($"Acquiring a partition of {_group.Path.Parent}");
-        try
-        {
-            return (LockHandle)await loop.RetryAsync(() => guard.AcquireAsync(cancellationToken: cancellationToken).AsTask(), cancellationToken);
-        }
-        catch (ObjectDisposedException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>The application's running delegate for one partition that is assigned to this process.</summary>
-    private sealed class Share : IAsyncDisposable
-    {
-        private readonly CancellationTokenSource _end = new();
-        private readonly Task _work;
-
-        public Share(Func<CancellationToken, Task> work) => _work = Task.Run(() => work(_end.Token));
-
-        public async ValueTask DisposeAsync()
-        {
-            await _end.CancelAsync();
-            await _work;
-            _end.Dispose();
-        }
+        if (view.Assignment is null && previous is not { Assignment: null })
+            context.Logger.AssignmentRefused(_group.Path, "that znode has data that this version cannot read. Clear it, or upgrade this instance");
+        else if (view.UsesHashing && previous is not { UsesHashing: true })
+            context.Logger.PartitionHashingBegan(path);
+        else if (!view.UsesHashing && previous is { UsesHashing: true })
+            context.Logger.PartitionHashingEnded(path);
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -9,7 +10,7 @@ public static class PartitionerExtensions
     /// <summary>Creates a partitioner, which distributes partitions among processes.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the partitioner. All processes that use this path share the partitions.</param>
-    /// <param name="partitions">The names of all partitions. Every process must use the same set.</param>
+    /// <param name="partitions">The names of the partitions that this process can run.</param>
     /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The partitioner. It does not need to be disposed.</returns>
     public static IPartitioner CreatePartitioner(
@@ -18,4 +19,18 @@ public static class PartitionerExtensions
         ArgumentNullException.ThrowIfNull(partitions);
         return new Partitioner(RecipeContext.Of(client), path, partitions, options ?? new LockOptions());
     }
+
+    /// <summary>Creates a partitioner, which distributes a changing set of partitions among processes.</summary>
+    /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
+    /// <param name="path">The path of the partitioner. All processes that use this path share the partitions.</param>
+    /// <param name="partitions">
+    /// The source of the names. Each value is the complete list, and the process joins after the first. If the source fails, the last list
+    /// stays in effect, and the partitioner subscribes again after a delay. A null or empty name is logged and skipped.
+    /// </param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <returns>The partitioner. It does not need to be disposed.</returns>
+    [OverloadResolutionPriority(-1)]
+    public static IPartitioner CreatePartitioner(
+        this ICoordinationClient client, ZnodePath path, IObservable<IEnumerable<string>> partitions, LockOptions? options = null) =>
+        new Partitioner(RecipeContext.Of(client), path, partitions, options ?? new LockOptions());
 }

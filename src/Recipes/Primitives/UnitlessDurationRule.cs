@@ -57,6 +57,7 @@ internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfig
         ServiceRegistrationOptions o => [(nameof(o.DrainDelay), o.DrainDelay), (nameof(o.ReadinessInterval), o.ReadinessInterval)],
         LockOptions o => [(nameof(o.MaximumHoldTime), o.MaximumHoldTime)],
         ServicePickerOptions o => [(nameof(o.DownTime), o.DownTime)],
+        PartitionedServiceOptions o => o.Durations(),
         ScheduledJobOptions o =>
         [
             (nameof(o.GracePeriod), o.GracePeriod), (nameof(o.Timeout), o.Timeout),

@@ -49,9 +49,12 @@ public sealed class SingleChangeCostTests
         new(client.CreateGroup(ScriptedTree.Root).Subscribe(static view => Assert.NotNull(view.Members[^1]))));
 
     [Fact]
-    public void Partition_update_cost_does_not_grow_with_the_number_of_members() => AssertCostIsIndependentOfSize(static client => new(
-        new Group(RecipeContext.Of(client), ScriptedTree.Root)
-            .Observe(static () => new PartitionOwnership(ScriptedTree.Root, "m99", ["a", "b", "c"])).Subscribe(Assert.NotNull)));
+    public void Partition_update_cost_does_not_grow_with_the_number_of_members() => AssertCostIsIndependentOfSize(static client =>
+    {
+        var ownership = new PartitionOwnership("m99");
+        var set = new PartitionSet(["a", "b", "c"]);
+        return new(PartitionGroupView.Observe(new(RecipeContext.Of(client), ScriptedTree.Root)).Subscribe(view => ownership.Update(view, set)));
+    });
 
     private static void AssertCostIsIndependentOfSize(Func<ICoordinationClient, Reader> start)
     {

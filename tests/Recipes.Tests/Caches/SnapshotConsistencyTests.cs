@@ -97,8 +97,10 @@ public sealed class SnapshotConsistencyTests : IDisposable
     {
         string[] partitions = [.. Enumerable.Range(0, 20).Select(static i => $"größe-{i}"), new string('x', 300)];
         List<IEnumerable<string>> assignments = [];
-        using IDisposable members = new Group(RecipeContext.Of(_tree.Client), ScriptedTree.Root)
-            .Observe(() => new PartitionOwnership(ScriptedTree.Root, "m3", partitions)).Subscribe(assignments.Add);
+        var ownership = new PartitionOwnership("m3");
+        var set = new PartitionSet(partitions);
+        using IDisposable members = PartitionGroupView.Observe(new(RecipeContext.Of(_tree.Client), ScriptedTree.Root))
+            .Subscribe(view => assignments.Add(ownership.Update(view, set)));
         _tree.Send(TreeChangeKind.Initialized);
         SortedDictionary<string, Entry> model = new(StringComparer.Ordinal);
         for (int round = 0; round < 100; round++)

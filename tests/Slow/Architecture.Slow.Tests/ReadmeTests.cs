@@ -25,7 +25,7 @@ public sealed partial class ReadmeTests
         const string usings = "using Coordination.Recipes; using System.Reactive.Linq;\n";
         string[] programs = Programs("README.md");
 
-        Assert.Equal(6, programs.Length);
+        Assert.Equal(7, programs.Length);
         Rule.HasNoViolations(Errors(programs[0]));
         Assert.All(programs[1..], static program => Rule.HasNoViolations(Errors(usings + program)));
     }

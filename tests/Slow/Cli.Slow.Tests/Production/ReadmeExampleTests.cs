@@ -76,6 +76,19 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     }
 
     [Fact]
+    public async Task The_second_instance_has_every_tenant_after_the_first_stops()
+    {
+        await StartAsync(programs.PathOf("Partitions"));
+        await StartAsync(programs.PathOf("Partitions"));
+        await WaitForChildrenAsync("workers/tenants/members", 2);
+
+        Assert.True(await _instances[0].StopAsync(Hang.Limit));
+
+        foreach (string tenant in (string[])["north", "south", "west"])
+            await WaitForChildrenAsync($"workers/tenants/partitions/{tenant}", 1);
+    }
+
+    [Fact]
     public async Task Calls_reach_both_instances_and_skip_a_crashed_one()
     {
         // In other environments, an instance does not register a loopback address.

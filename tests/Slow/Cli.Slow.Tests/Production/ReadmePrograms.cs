@@ -8,7 +8,7 @@ public sealed class ReadmePrograms : IAsyncLifetime
     private const string Usings = "using Coordination.Recipes;\nusing System.Reactive.Linq;\n";
 
     // In the order of the README.
-    private static readonly string[] Names = ["Lock", "Endpoint", "Configuration", "Election", "Discovery", "Job"];
+    private static readonly string[] Names = ["Lock", "Endpoint", "Configuration", "Election", "Discovery", "Job", "Partitions"];
     private static readonly string[] Packages = ["Protocol", "Client", "Recipes", "AspNetCore", "ServiceDiscovery"];
 
     // Build output and downloaded dependencies are kept for the next run.

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Coordination.Client;
 using Coordination.Proof.Tests.Recording;
 
 namespace Coordination.Proof.Tests.Sdk;
@@ -27,6 +28,26 @@ internal sealed class SectionRecorder
             await Task.Delay(StopTime, CancellationToken.None);
         TimeSpan end = Now;
         _sections.Enqueue(new("a holder", 0, 0, fencingToken, begin, end < promised ? end : promised, lost.IsCancellationRequested));
+    }
+
+    /// <summary>Works in steps until it is canceled, and is slow to stop. Only the promised time counts, as in <see cref="WorkAsync"/>.</summary>
+    public async Task WorkUntilCanceledAsync(IFenced holder, Action step, CancellationToken stop)
+    {
+        TimeSpan begin = Now;
+        TimeSpan promised = begin;
+        while (!stop.IsCancellationRequested)
+        {
+            TimeSpan now = Now;
+            if (holder.SafeFor is { Ticks: > 0 } safeFor)
+                promised = now + safeFor;
+            await Task.Delay(60, CancellationToken.None);
+            step();
+        }
+
+        await Task.Delay(StopTime, CancellationToken.None);
+        TimeSpan end = Now;
+        if (promised > begin)
+            _sections.Enqueue(new("a holder", 0, 0, holder.FencingToken, begin, end < promised ? end : promised, holder.HandleLostToken.IsCancellationRequested));
     }
 
     public IEnumerable<string> ExclusionViolations() => SectionHistory.Violations([.. _sections.OrderBy(static section => section.Begin)]);

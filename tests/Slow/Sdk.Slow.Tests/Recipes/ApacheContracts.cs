@@ -42,6 +42,9 @@ public sealed class SemaphoreOnApacheTests(ApacheFixture apache) : SemaphoreCont
 public sealed class PartitionerOnApacheTests(ApacheFixture apache) : PartitionerContract(new ApacheRecipeFixture(apache));
 
 [Trait("Category", "Gate")]
+public sealed class PartitionSharingOnApacheTests(ApacheFixture apache) : PartitionSharingContract(new ApacheRecipeFixture(apache));
+
+[Trait("Category", "Gate")]
 public sealed class QueueOnApacheTests(ApacheFixture apache) : QueueContract(new ApacheRecipeFixture(apache));
 
 [Trait("Category", "Gate")]

@@ -16,7 +16,7 @@ internal sealed class PartitionerScenario : Scenario
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task running = RunAsync(context, context.Client, context.Work, enough.Token);
         await RecipeFixture.UntilAsync(
-            async () => running.IsCompleted || await IsDividedAsync(context), "each member owns its share of the partitions");
+            () => running.IsCompleted || (HasHalf(context, "the client") && HasHalf(context, "the competitor")), "each member owns half");
         await enough.CancelAsync();
         await running;
     }
@@ -37,12 +37,6 @@ internal sealed class PartitionerScenario : Scenario
             },
             cancellationToken);
 
-    private static async Task<bool> IsDividedAsync(ScenarioContext context)
-    {
-        string[] members = [.. await RecipeFixture.ChildrenAsync(context.Others, $"{context.Root}/work/members")];
-        return members.Length == 2 && Array.Exists(members, own => Array.TrueForAll(
-            Partitions,
-            partition => context.Sections.IsTaken(
-                partition, RendezvousHash.OwnerOf(members, partition) == own ? "the client" : "the competitor")));
-    }
+    private static bool HasHalf(ScenarioContext context, string member) =>
+        Partitions.Count(partition => context.Sections.IsTaken(partition, member)) == Partitions.Length / 2;
 }

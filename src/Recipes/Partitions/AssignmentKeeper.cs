@@ -1,0 +1,103 @@
+using System.Numerics;
+using System.Threading.Channels;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>What a member knows: the state of its group, and its own set.</summary>
+internal sealed record PartitionState(PartitionGroupView View, PartitionSet Set);
+
+/// <summary>
+/// Publishes a member's set, and corrects the stored assignment when it is outdated. Every member does this, so a crashed one blocks nothing.
+/// A member whose write is refused makes the group hash.
+/// </summary>
+internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member)
+{
+    public static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
+
+    private readonly Channel<bool> _wake = SignalChannel.Create();
+    private readonly AssignmentStore _store = new(context.Client, group);
+    private volatile PartitionState? _state;
+    private long? _outdatedAt;
+    private long? _refusedAt;
+
+    public void Update(PartitionState state)
+    {
+        _state = state;
+        Wake();
+    }
+
+    /// <summary>Runs until it is canceled or the client is closed, and then throws.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        using BackgroundLoop loop = context.Loop($"Assigning the partitions of {group.Path.Parent}");
+        using ITimer timer = context.Time.CreateTimer(_ => Wake(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await foreach (bool _ in _wake.Reader.ReadAllAsync(stop))
+            timer.Change(await loop.RetryAsync(() => StepAsync(_state!, stop), stop), Timeout.InfiniteTimeSpan);
+    }
+
+    private void Wake() => _wake.Writer.TryWrite(true);
+
+    /// <summary>Returns the time after which the next step is due even if nothing changes.</summary>
+    private async Task<TimeSpan> StepAsync(PartitionState state, CancellationToken stop)
+    {
+        try
+        {
+            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state.Set, stop) : AssignAsync(state.View, state.Set, stop));
+        }
+        catch (Exception e) when (RetryRules.IsTransient(e))
+        {
+            return RetryRules.RetryDelay;
+        }
+    }
+
+    private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
+    {
+        await member.AnnounceAsync(set.Digest, stop);
+        if (!view.Members.ContainsKey(member.Id) || (view with { Members = view.Members.SetItem(member.Id, set.Digest) }).Correction(set) is null)
+        {
+            _outdatedAt = null;
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        _outdatedAt ??= context.Time.GetTimestamp();
+        TimeSpan wait = DelayOf(view, set) - context.Time.GetElapsedTime(_outdatedAt.Value);
+        if (wait > TimeSpan.Zero)
+            return wait;
+
+        string? refusal = await _store.CorrectAsync(view, set, stop);
+        _outdatedAt = null;
+        if (refusal is null)
+            return BackgroundLoop.RetryDelay;
+
+        context.Logger.AssignmentRefused(group.Path, refusal);
+        _refusedAt = context.Time.GetTimestamp();
+        return TimeSpan.Zero;
+    }
+
+    /// <summary>
+    /// Staggers the members, so that usually only the first uploads the assignment. A member whose set is missing cannot rely on another.
+    /// </summary>
+    private TimeSpan DelayOf(PartitionGroupView view, PartitionSet set) => view.Assignment!.Covers(set.Digest)
+        ? Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0))
+        : TimeSpan.Zero;
+
+    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionSet set, CancellationToken stop)
+    {
+        await member.AnnounceAsync(PartitionMember.Hashing, stop);
+        if (_store.BreaksConnection)
+            return Timeout.InfiniteTimeSpan;
+
+        TimeSpan wait = ProbeInterval - context.Time.GetElapsedTime(refusedAt);
+        if (wait > TimeSpan.Zero)
+            return wait;
+
+        _refusedAt = context.Time.GetTimestamp();
+        if (await _store.WouldAcceptAsync(set, stop))
+            _refusedAt = null;
+        return TimeSpan.Zero;
+    }
+}

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Writes a partitioner's assignment, and tells a refusal from a failure that a retry can overcome.</summary>
+internal sealed class AssignmentStore(ICoordinationClient client, Group group)
+{
+    // A server closes the connection without a reply if a request exceeds its jute.maxbuffer.
+    private const int LostRepliesAsEvidence = 3;
+    private const int SmallestLimit = 1024;
+
+    private ReadOnlyMemory<byte> _latest;
+    private (int Version, int Count) _lostReplies;
+
+    /// <summary>Whether the write itself ends the connection. Another attempt would interrupt the application's requests.</summary>
+    public bool BreaksConnection => _lostReplies.Count >= LostRepliesAsEvidence;
+
+    /// <summary>Corrects the assignment, unless it has changed since the view was read.</summary>
+    /// <returns>The reason for a refusal, or null.</returns>
+    public async Task<string?> CorrectAsync(PartitionGroupView view, PartitionSet own, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // The view can have an assignment that is newer than its members, and correcting that one would undo a join.
+            view = view with { Members = await ReadMembersAsync(cancellationToken) };
+            if (view.Correction(own) is { } next)
+                await WriteAsync(next.ToBytes(), view.Version, cancellationToken);
+            return null;
+        }
+        catch (CoordinationException e) when (ReasonFor(e) is { } reason)
+        {
+            // A full memory still allows locks. A full disk and a lost quorum have the same code, but reject even an empty write.
+            if (RetryRules.IsWriteRejection(e) && !await PassesAsync(default, cancellationToken))
+                throw;
+            return reason;
+        }
+    }
+
+    /// <summary>Checks whether the reason for a refusal is gone, without changing anything.</summary>
+    public async Task<bool> WouldAcceptAsync(PartitionSet own, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // Other sets are not stored while the group hashes, so the refused data is then the best estimate of the size.
+            ImmutableDictionary<string, string> members = await ReadMembersAsync(cancellationToken);
+            bool hasOtherSets = members.Values.Any(digest => digest != own.Digest && digest != PartitionMember.Hashing);
+            PartitionAssignment alone = PartitionAssignment.None with { Shares = [new(Guid.Empty.ToString(), [own.Digest], own.Keys)] };
+            return await PassesAsync(hasOtherSets ? _latest : alone.ToBytes(), cancellationToken);
+        }
+        catch (CoordinationException e) when (ReasonFor(e) is not null)
+        {
+            return false;
+        }
+    }
+
+    private string? ReasonFor(CoordinationException failure) => failure switch
+    {
+        OutcomeUnknownException when BreaksConnection =>
+            Invariant($"the server closes the connection on its {_latest.Length} bytes. Raise jute.maxbuffer, and restart this instance"),
+        { Code: ErrorCode.NoAuth } => "access is denied. Grant permission to write that znode",
+        { Code: ErrorCode.QuotaExceeded } => Invariant($"its {_latest.Length} bytes exceed a quota. Delete data, or raise the quota"),
+        { Code: ErrorCode.NotReadOnly } => "the servers' memory is full. Delete data, or give them more memory",
+        { Code: ErrorCode.BadArguments } =>
+            Invariant($"its {_latest.Length} bytes exceed a size limit. Use shorter names, or raise MaxRequestSize and jute.maxbuffer"),
+        _ => null,
+    };
+
+    private async Task<ImmutableDictionary<string, string>> ReadMembersAsync(CancellationToken cancellationToken) =>
+        (await group.GetMembersAsync(cancellationToken)).ToImmutableDictionary(
+            static member => member.Id, static member => PartitionMember.DigestIn(member.Data.Span), StringComparer.Ordinal);
+
+    private async Task WriteAsync(ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken)
+    {
+        int lost = _lostReplies.Version == version ? _lostReplies.Count : 0;
+        _lostReplies = default;
+        _latest = data;
+
+        // Lost replies count against the size only if a small write gets its reply between them.
+        if (lost > 0)
+            await PassesAsync(default, cancellationToken);
+        try
+        {
+            // Unlike a plain write with a version, a transaction is not sent again by the client.
+            TransactionOutcome outcome = await client.BeginTransaction().Set(group.Path, data, version).CommitAsync(cancellationToken);
+            if (outcome.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode))
+                throw new CoordinationException(outcome.Error, $"Cannot write {group.Path}: {outcome.Error}.", group.Path);
+        }
+        catch (OutcomeUnknownException) when (data.Length > SmallestLimit)
+        {
+            _lostReplies = (version, lost + 1);
+            throw;
+        }
+    }
+
+    /// <summary>Sends the write in a transaction whose second operation always fails.</summary>
+    private async Task<bool> PassesAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
+        await client.BeginTransaction().Set(group.Path, data).Check(group.Path, int.MaxValue).CommitAsync(cancellationToken) is { FailedIndex: 1 };
+}

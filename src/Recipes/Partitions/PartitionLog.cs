@@ -1,0 +1,32 @@
+using Coordination.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Recipes;
+
+internal static partial class PartitionLog
+{
+    [LoggerMessage(3411, LogLevel.Warning,
+        "Cannot store the assignment of partitions at {Path}, because {Reason}. "
+        + "Until then, partitions are assigned by hashing, which is uneven and requires that all instances list the same ones.")]
+    public static partial void AssignmentRefused(this ILogger logger, ZnodePath path, string reason);
+
+    [LoggerMessage(3412, LogLevel.Information,
+        "The partitions of {Path} are assigned by hashing, because an instance runs a version before 0.8.0 or cannot store the assignment.")]
+    public static partial void PartitionHashingBegan(this ILogger logger, ZnodePath path);
+
+    [LoggerMessage(3413, LogLevel.Information, "The partitions of {Path} are no longer assigned by hashing.")]
+    public static partial void PartitionHashingEnded(this ILogger logger, ZnodePath path);
+
+    [LoggerMessage(3414, LogLevel.Error, "The source of the partitions of {Path} failed. Keeping the last list, if any, and subscribing again.")]
+    public static partial void PartitionSourceFailed(this ILogger logger, ZnodePath path, Exception exception);
+
+    [LoggerMessage(3415, LogLevel.Error, "Skipping the partitions of {Path} whose name is null or empty: {Count}. The other partitions run.")]
+    public static partial void PartitionNamesInvalid(this ILogger logger, ZnodePath path, int count);
+
+    [LoggerMessage(3416, LogLevel.Warning,
+        "The work on some partitions of {Path} did not stop within the host's shutdown timeout. Their locks are released when the client closes.")]
+    public static partial void PartitionedServiceLate(this ILogger logger, ZnodePath path);
+
+    [LoggerMessage(3417, LogLevel.Error, "The partitioned service at {Path} has stopped, and runs no partitions until the application restarts.")]
+    public static partial void PartitionedServiceStopped(this ILogger logger, ZnodePath path, Exception exception);
+}

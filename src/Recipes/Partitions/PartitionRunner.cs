@@ -1,0 +1,86 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Runs the application's work under a partition's lock, and restarts it while the partition is assigned to this member.</summary>
+internal sealed class PartitionRunner(
+    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work)
+{
+    private readonly LockOptions _lockOptions = new LockOptions { Identity = options.Identity, Policy = options.Policy }.AsPart();
+    private readonly Backoff _restart = new(options.RestartDelay, options.MaxRestartDelay);
+
+    public async Task RunAsync(string name, CancellationToken ended)
+    {
+        var guard = new DistributedLock(context, name, LockName.ToPath(path / "partitions", name), _lockOptions);
+        TimeSpan backoff = TimeSpan.Zero;
+        while (!ended.IsCancellationRequested)
+        {
+            long began = context.Time.GetTimestamp();
+            try
+            {
+                await using LockHandle? hold = await TryAcquireAsync(guard, ended);
+                if (hold is null || ended.IsCancellationRequested)
+                    return;
+                began = context.Time.GetTimestamp();
+                await WorkAsync(name, hold, ended);
+                backoff = TimeSpan.Zero;
+            }
+            catch (OperationCanceledException) when (ended.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception e)
+            {
+                backoff = _restart.After(backoff, context.Time.GetElapsedTime(began));
+                context.Logger.PartitionWorkThrew(name, backoff, e);
+            }
+
+            await Task.Delay(backoff > TimeSpan.Zero ? backoff : options.RestartDelay, context.Time, ended).ConfigureAwait(RetryRules.NoThrow);
+        }
+    }
+
+    private async Task WorkAsync(string name, LockHandle hold, CancellationToken ended)
+    {
+        using CancellationTokenSource ending = hold.CreateLinkedTokenSource(ended);
+        var partition = new Partition(name, hold) { EndRequestedToken = ending.Token };
+        try
+        {
+            await (options.GracePeriod > TimeSpan.Zero ? WorkWithGraceAsync(partition, ended) : work(partition, ending.Token));
+        }
+        catch (OperationCanceledException) when (ending.IsCancellationRequested || hold.HandleLostToken.IsCancellationRequested)
+        {
+            // The work stopped as requested. A lost lock is logged where the loss is detected.
+        }
+    }
+
+    private async Task WorkWithGraceAsync(Partition partition, CancellationToken ended)
+    {
+        // Do not dispose this source, because the timer may fire while the work ends. On a timer's thread, a throwing callback of the
+        // application would end the process, so the cancellation is asynchronous.
+        var elapsed = new CancellationTokenSource();
+        using ITimer grace = context.Time.CreateTimer(
+            static source => _ = ((CancellationTokenSource)source!).CancelAsync(), elapsed, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using CancellationTokenSource stopping = partition.Hold.CreateLinkedTokenSource(elapsed.Token);
+        await using CancellationTokenRegistration end = ended.UnsafeRegister(_ => grace.Change(options.GracePeriod, Timeout.InfiniteTimeSpan), state: null);
+        await work(partition, stopping.Token);
+    }
+
+    /// <summary>
+    /// Acquires a partition's lock, or returns null if the client is disposed. The caller cannot simply catch
+    /// <c>ObjectDisposedException</c>, because the application's delegate can throw it too.
+    /// </summary>
+    private async Task<LockHandle?> TryAcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        using BackgroundLoop loop = context.Loop($"Acquiring a partition of {path}");
+        try
+        {
+            return (LockHandle)await loop.RetryAsync(() => guard.AcquireAsync(cancellationToken: cancellationToken).AsTask(), cancellationToken);
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+}

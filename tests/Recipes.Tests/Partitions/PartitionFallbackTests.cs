@@ -1,0 +1,83 @@
+using System.Security.Cryptography;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class PartitionFallbackTests
+{
+    // Their assignment takes over 4 KiB, even compressed.
+    private static readonly string[] Names = [.. Enumerable.Range(0, 70).Select(static i => Convert.ToHexString(SHA512.HashData([(byte)i])))];
+
+    [Theory]
+    [InlineData("exceed a size limit")]
+    [InlineData("exceed a quota")]
+    [InlineData("closes the connection")]
+    public async Task All_partitions_run_with_a_warning_if_the_assignment_is_too_large(string reason)
+    {
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new()
+        {
+            Configure = options =>
+            {
+                options.EnforceQuota = true;
+                options.MaxEphemeralBytes = 1 << 20;
+                options.MaxRequestSize = reason == "closes the connection" ? 4096 : 65536;
+            },
+        });
+        await using CoordinationClient client =
+            FrozenTime.CreateClient(server.ConnectionString, options => options.MaxRequestSize = reason == "exceed a size limit" ? 4096 : 65536);
+        if (reason == "exceed a quota")
+        {
+            await client.CreateOrSetAsync(PartitionInstances.Members, "");
+            await client.CreateOrSetAsync("/zookeeper/quota/work/members/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=1000");
+            await client.CreateOrSetAsync("/zookeeper/quota/work/members/zookeeper_stats", "count=0,bytes=0");
+        }
+
+        await using PartitionInstances group = new();
+        group.Start(client, Names);
+
+        await group.UntilCountsAsync(Names.Length);
+        Assert.Contains(reason, Assert.Single(group.Log.Problems()), StringComparison.Ordinal);
+        Assert.Empty(group.Interrupted);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.ConnectionLoss, 6, 0)]
+    [InlineData(ErrorCode.NotReadOnly, 6, 0)]
+    [InlineData(ErrorCode.NotReadOnly, 1, 1)]
+    public async Task A_failed_write_means_hashing_only_if_an_empty_write_passes(ErrorCode error, int failures, int warnings)
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        client.Before = (operation, _, _) => operation == "multi" && Interlocked.Decrement(ref failures) >= 0
+            ? throw (error == ErrorCode.ConnectionLoss ? new OutcomeUnknownException("Lost.") : new CoordinationException(error, "Full."))
+            : Task.CompletedTask;
+        var time = new ObservedTimeProvider();
+        await using PartitionInstances group = new(time);
+        group.Start(client, Names);
+
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => group.Owners.Count == Names.Length, "all partitions run");
+        Assert.Equal(warnings, group.CountOf(3411));
+    }
+
+    [Fact]
+    public async Task A_writer_with_an_outdated_view_undoes_neither_a_join_nor_a_newer_assignment()
+    {
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
+        await using PartitionInstances group = new();
+        group.Start(client, Names);
+        group.Start(client, Names);
+        await group.UntilCountsAsync(35, 35);
+        var members = new Group(RecipeContext.Of(client), PartitionInstances.Members);
+        PartitionGroupView view = await PartitionGroupView.Observe(members).WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
+        var store = new AssignmentStore(client, members);
+
+        await store.CorrectAsync(view with { Members = view.Members.Remove(view.Members.Keys.First()) }, new(Names), CancellationToken.None);
+        await store.CorrectAsync(view with { Assignment = PartitionAssignment.None, Version = 0 }, new(Names), CancellationToken.None);
+
+        Assert.Equal(view.Version, (await client.ExistsAsync(members.Path))!.Value.Version);
+    }
+}

@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using System.Reactive.Subjects;
+using Coordination.Client;
+using Coordination.Testing;
+using Microsoft.Extensions.Logging.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>Runs the members of one partitioner, and records their work. Disposal fails if any work has overlapped.</summary>
+internal sealed class PartitionInstances(TimeProvider? time = null) : IAsyncDisposable
+{
+    public const string Path = "/work";
+    public const string Members = "/work/members";
+
+    private readonly List<(CancellationTokenSource Stop, Task Running)> _instances = [];
+    private readonly ConcurrentQueue<string> _overlaps = new();
+
+    public FakeLogCollector Log { get; } = new();
+
+    /// <summary>The index of the instance that runs each partition.</summary>
+    public ConcurrentDictionary<string, int> Owners { get; } = new(StringComparer.Ordinal);
+
+    public ConcurrentQueue<string> Interrupted { get; } = new();
+
+    /// <summary>Delays the end of a partition's canceled work.</summary>
+    public Func<string, Task> Stopping { get; set; } = static _ => Task.CompletedTask;
+
+    public static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(static i => $"p{i}")];
+
+    public BehaviorSubject<string[]> Start(ICoordinationClient client, string[] names)
+    {
+        var source = new BehaviorSubject<string[]>(names);
+        Start(client, source);
+        return source;
+    }
+
+    public void Start(ICoordinationClient client, IObservable<string[]> source)
+    {
+        int index = _instances.Count;
+        var stop = new CancellationTokenSource();
+        var context = new RecipeContext(client, new FakeLogger(Log), RecipeMetrics.None, time ?? TimeProvider.System);
+        var partitioner = new Partitioner(context, Path, source, new LockOptions());
+        _instances.Add((stop, partitioner.RunAsync((partition, token) => WorkAsync(index, partition.Name, token), stop.Token)));
+    }
+
+    public Task RequestStopAsync(int index) => _instances[index].Stop.CancelAsync();
+
+    public int CountOf(int eventId) => Log.GetSnapshot().Count(record => record.Id.Id == eventId);
+
+    /// <summary>Waits until the busy instances have these counts, from the largest to the smallest.</summary>
+    public Task UntilCountsAsync(params int[] counts) => UntilAsync(() => Counts().SequenceEqual(counts));
+
+    public Task UntilAsync(Func<bool> condition) => Eventually.HoldsAsync(condition, () => $"the counts are {string.Join('/', Counts())}. {Log.Text()}");
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_instances.Select(static instance => instance.Stop.CancelAsync()));
+        await Task.WhenAll(_instances.Select(static instance => instance.Running)).WaitAsync(Hang.Limit);
+        _instances.ForEach(static instance => instance.Stop.Dispose());
+        Assert.Empty(_overlaps);
+    }
+
+    private IOrderedEnumerable<int> Counts() => Owners.Values.CountBy(static index => index).Select(static count => count.Value).OrderDescending();
+
+    private async Task WorkAsync(int index, string name, CancellationToken token)
+    {
+        if (!Owners.TryAdd(name, index))
+            _overlaps.Enqueue(name);
+        await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interrupted.Enqueue(name);
+        await Stopping(name);
+        Owners.TryRemove(name, out _);
+    }
+}
