@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -57,6 +59,16 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
             return await CommitAsync(call, store, plan, cancellationToken);
 
         await store.CheckSizeAsync(plan, cancellationToken);
+        try
+        {
+            store.Warn(await store.Writer.CheckAsync(plan, cancellationToken));
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.NoAuth)
+        {
+            // A client that may only read can preview an import that another client will run.
+            call.Output.Note($"The ACLs were not checked. {e.Message}");
+        }
+
         SettingKeys.Report(call.Output, plan.Changes);
         call.Output.Note($"Would change {Formats.Count(plan.Changes.Count, "key")} under {stored.Root}.");
         return ExitCodes.Success;

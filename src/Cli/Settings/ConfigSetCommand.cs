@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -75,7 +77,15 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         SettingStore.RequireValid(stored.Snapshot);
         ConfigurationPlan plan = stored.PlanSetSection(section.Key, section.Values);
         WarnOfLookalike(call, stored, section.Values.Keys.First());
-        await SectionAcls.CheckAsync(store.Client, section, plan, cancellationToken);
+        try
+        {
+            await store.Writer.CheckAsync(plan, cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.InvalidAcl)
+        {
+            // Scripts rely on this exit code for --section.
+            throw new CliException(ExitCodes.Conflict, e.Message);
+        }
 
         // The user may expect a merge, or may have named the parent of the intended section.
         if (section.KeysLostIn(plan) is [_, ..] lost)

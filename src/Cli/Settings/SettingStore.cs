@@ -61,8 +61,7 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
     /// <summary>Reports a stored change, and warns if it created znodes that only look protected.</summary>
     public Task DescribeAsync(ConfigurationCommit commit, string verb, CancellationToken cancellationToken)
     {
-        if (commit.Warning is { } warning)
-            Warn([warning]);
+        Warn(commit.Warnings);
         string revision = commit.Revision is { } number ? Invariant($" in revision {number}") : "";
         call.Output.Note($"{verb} {Formats.Count(commit.Changes.Count, "key")} under {commit.Plan.Before.Root}{revision}.");
 

@@ -50,6 +50,7 @@ internal sealed class AclSetCommand : CliCommand
         The permissions are c (create children), d (delete children), r (read), w (write) and a (change the ACL).
         The entry auth::cdrwa grants them all to the identities that you are connected with.
         If a configuration key loses a reader, the revisions that still show its old values to that reader are purged.
+        A warning names the keys of a configuration section that its ACL does not protect.
         """;
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
@@ -74,6 +75,8 @@ internal sealed class AclSetCommand : CliCommand
         }
 
         foreach (string warning in await ConfigurationWriter.PurgeExposedHistoryAsync(client, root, cancellationToken))
+            call.Output.Warning(warning);
+        foreach (string warning in await ConfigurationWriter.FindExposedKeysAsync(client, root, cancellationToken))
             call.Output.Warning(warning);
         call.Output.Result(new { Path = root, Changed = changed });
         return ExitCodes.Success;

@@ -14,8 +14,6 @@ namespace Coordination.Dashboard;
 internal sealed class ZnodeEditor(
     ICoordinationClient client, ZnodePath configurationPath, Func<ZnodePath, string, string?>? validate, ILogger logger, Action invalidate)
 {
-    private static readonly CreateOptions WithParents = new() { CreateParents = true, PersistentParents = true };
-
     public static RequestRejectedException Explain(CoordinationException exception) => exception switch
     {
         VersionMismatchException => Conflict("The znode was changed after you opened it. Nothing was written."),
@@ -193,11 +191,17 @@ internal sealed class ZnodeEditor(
         }
 
         if (current is null)
-            await client.CreateAsync(change.Path, value.Encode(text), WithParents, cancellationToken);
+            await CreateUnrecordedAsync(change.Path, value.Encode(text), scope, cancellationToken);
         else
             await client.SetAsync(change.Path, value.Encode(text), current.Stat.Version, cancellationToken);
         Log(change, action);
         return scope.Unrecorded();
+    }
+
+    private async Task CreateUnrecordedAsync(ZnodePath path, ReadOnlyMemory<byte> data, Scope scope, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<Acl>? acl = scope.Problem is null ? null : await UnrecordedKey.ChooseAclAsync(client, scope.Root, path, cancellationToken);
+        await client.CreateAsync(path, data, new() { CreateParents = true, PersistentParents = true, Acl = acl }, cancellationToken);
     }
 
     /// <summary>
@@ -239,7 +243,8 @@ internal sealed class ZnodeEditor(
         public JsonObject Unrecorded() => Problem is null ? [] : new()
         {
             ["root"] = Root.Value,
-            ["warning"] = $"The change is not in the history, because the dashboard cannot read the whole configuration. {Problem}",
+            ["warning"] = $"The change is not in the history, because the dashboard cannot read the whole configuration. {Problem} "
+                + "It also cannot check for exposed keys, or keep the ACL of a deleted znode.",
         };
     }
 }

@@ -88,6 +88,9 @@ internal sealed partial class ConfigurationLog(string root = "")
         "The fallback file {File} was not written, because the host never started and validated {Options}. Start the host, or read those options.")]
     public static partial void LogFallbackNotWritten(ILogger logger, string file, string options);
 
+    [LoggerMessage(3215, LogLevel.Warning, "A change to the configuration under {Root} was stored with a warning. {Warning}")]
+    public static partial void LogCommitWarning(ILogger logger, string root, string warning);
+
     private static bool IsNew(ConcurrentDictionary<string, string> logged, string text, int capacity)
     {
         if (logged.Count > capacity)

@@ -64,7 +64,8 @@ public static class CoordinationConfigurationBuilderExtensions
 
         HostConfiguration.AddSource(builder.Services, configuration, source);
         object? key = builder.ServiceKey;
-        builder.Services.AddKeyedSingleton(key, (services, _) => new ConfigurationWriter(services.Recipes(key).Client, source));
+        builder.Services.AddKeyedSingleton(
+            key, (services, _) => new ConfigurationWriter(services.Recipes(key).Client, source) { Logger = services.RecipesLog() });
         builder.Services.AddKeyedSingleton<IConfigurationWriter>(key, (services, _) => services.OfClient<ConfigurationWriter>(key));
         return builder;
     }

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Finds the current ACL of each znode in a plan, or the ACL that a new znode will get.</summary>
-internal sealed class AclLookup(AclTree tree, ConfigurationPlan plan)
+internal sealed class AclLookup(AclTree tree, KeptAcls kept, ConfigurationPlan plan)
 {
     private readonly HashSet<ZnodePath> _undecided = [.. plan.Steps.Where(static step => step.Type == OpCode.Create).Select(static step => step.Path)];
 
@@ -13,7 +13,7 @@ internal sealed class AclLookup(AclTree tree, ConfigurationPlan plan)
     /// admin permission.
     /// </summary>
     public static IReadOnlyList<Acl>? RequireComplete(IReadOnlyList<Acl>? acl, ZnodePath path) =>
-        acl?.Any(static entry => entry is { Scheme: "digest", Id: [.., ':', 'x'] }) == true
+        acl is not null && AclTree.IsMasked(acl)
             ? throw new CoordinationException(ErrorCode.NoAuth, $"You need the admin permission to copy the digest ACL for {path}.", path)
             : acl;
 
@@ -22,6 +22,26 @@ internal sealed class AclLookup(AclTree tree, ConfigurationPlan plan)
     /// <summary>Whether an ACL grants read permission to an identity that an earlier ACL did not.</summary>
     public static bool AddsReaders(IReadOnlyList<Acl> acl, IReadOnlyList<Acl> earlier) =>
         !IsPublic(earlier) && ReadersOf(acl).Except(ReadersOf(earlier)).Any();
+
+    /// <summary>Works like <see cref="AddsReaders"/>, but compares only the user names if the server has masked the digests.</summary>
+    public static bool Exposes(IReadOnlyList<Acl> acl, IReadOnlyList<Acl> protection)
+    {
+        static Acl Masked(Acl entry) => entry.Scheme == "digest" ? entry with { Id = $"{entry.Id?.Split(':')[0]}:x" } : entry;
+
+        return AclTree.IsMasked(acl) || AclTree.IsMasked(protection)
+            ? AddsReaders([.. acl.Select(Masked)], [.. protection.Select(Masked)])
+            : AddsReaders(acl, protection);
+    }
+
+    /// <summary>Whether a znode has a reader that another does not. The servers are asked only if inheritance decides that.</summary>
+    public static async Task<bool> ExposesAsync(AclTree tree, ZnodePath znode, ZnodePath protection, CancellationToken cancellationToken)
+    {
+        bool ifStored = Exposes(
+            await tree.GetStoredAsync(znode, cancellationToken) ?? Acl.Open, await tree.GetStoredAsync(protection, cancellationToken) ?? Acl.Open);
+        bool ifInherited = Exposes(
+            (await tree.GetEffectiveAsync(znode, cancellationToken)).Entries, (await tree.GetEffectiveAsync(protection, cancellationToken)).Entries);
+        return ifStored != ifInherited && await tree.ServerLacksInheritanceAsync(cancellationToken) ? ifStored : ifInherited;
+    }
 
     /// <summary>
     /// Returns a znode's ACL. A new key has the readers of its section. It gets a copy of that ACL only if the servers do not apply it
@@ -36,7 +56,7 @@ internal sealed class AclLookup(AclTree tree, ConfigurationPlan plan)
             return null;
 
         if (!path.IsRoot && _undecided.Remove(path))
-            tree.Assume(path, plan.Contents.GetValueOrDefault(path)?.Acl ?? await ForChildAsync(path.Parent, cancellationToken));
+            tree.Assume(path, await FindEarlierAsync(path, cancellationToken) ?? await ForChildAsync(path.Parent, cancellationToken));
 
         IReadOnlyList<Acl>? acl = await tree.GetStoredAsync(path, cancellationToken);
         return acl is [] ? throw ConfigurationTransaction.Failure(ErrorCode.NoAuth, path) : acl;
@@ -45,9 +65,24 @@ internal sealed class AclLookup(AclTree tree, ConfigurationPlan plan)
     private static IEnumerable<(string? Scheme, string? Id)> ReadersOf(IReadOnlyList<Acl> acl) =>
         acl.Where(static entry => entry.Permissions.HasFlag(Permissions.Read)).Select(static entry => (entry.Scheme, entry.Id));
 
+    /// <summary>Returns the ACL that a znode had when it was deleted, unless that would show a restored value to new readers.</summary>
+    private async Task<IReadOnlyList<Acl>?> FindEarlierAsync(ZnodePath path, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<Acl>? restored = plan.Contents.GetValueOrDefault(path)?.Acl;
+        IReadOnlyList<Acl>? last = await kept.FindAsync(kept.KeyOf(path), cancellationToken);
+        return last is null || (restored is not null && Exposes(last, restored)) ? restored : last;
+    }
+
     private async Task<IReadOnlyList<Acl>?> ForChildAsync(ZnodePath parent, CancellationToken cancellationToken)
     {
         IReadOnlyList<Acl>? acl = await GetAsync(parent, cancellationToken);
-        return acl is not null && !AclTree.IsOpen(acl) && await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : acl;
+        if (acl is null)
+            return null;
+        if (!AclTree.IsOpen(acl))
+            return await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : acl;
+
+        EffectiveAcl above = await tree.GetEffectiveAsync(parent, cancellationToken);
+        bool isInProtectedSection = !above.IsPublic && !plan.Before.Root.IsAtOrBelow(above.Owner);
+        return isInProtectedSection && await tree.ServerLacksInheritanceAsync(cancellationToken) ? above.Entries : acl;
     }
 }

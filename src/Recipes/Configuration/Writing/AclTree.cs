@@ -27,14 +27,23 @@ internal sealed class AclTree(ICoordinationClient client)
     private const int MaxInFlight = 256;
 
     private readonly Dictionary<ZnodePath, IReadOnlyList<Acl>?> _stored = [];
-    private bool? _serversInherit;
+    private EnsembleServer[]? _servers;
 
     public static bool IsOpen(IReadOnlyList<Acl> acl) => acl.SequenceEqual(Acl.Open);
+
+    /// <summary>Whether the server has hidden the password hashes, as it does from a client without the admin permission.</summary>
+    public static bool IsMasked(IReadOnlyList<Acl> acl) => acl.Any(static entry => entry is { Scheme: "digest", Id: [.., ':', 'x'] });
 
     public static bool IsInheritedOn(EnsembleServer server) => server.Metrics.GetValueOrDefault("zk_inherit_acls") == "1";
 
     /// <summary>Whether every server that answers confirms that it enforces inherited ACLs.</summary>
-    public async Task<bool> ServersInheritAsync(CancellationToken cancellationToken) => _serversInherit ??= await AskServersAsync(cancellationToken);
+    public async Task<bool> ServersInheritAsync(CancellationToken cancellationToken) =>
+        (_servers ??= await AskServersAsync(cancellationToken)) is [_, ..] servers && servers.All(IsInheritedOn);
+
+    /// <summary>Whether a server is known not to enforce inherited ACLs. A Coordination server that withholds its metrics may enforce them.</summary>
+    public async Task<bool> ServerLacksInheritanceAsync(CancellationToken cancellationToken) =>
+        (_servers ??= await AskServersAsync(cancellationToken)).Any(static server =>
+            server.Metrics.Count > 0 ? !IsInheritedOn(server) : server.Version?.Contains("coordination", StringComparison.Ordinal) == false);
 
     /// <summary>Sets the ACL of a znode that is about to be created, or that was just deleted.</summary>
     public void Assume(ZnodePath path, IReadOnlyList<Acl>? acl) => _stored[path] = acl;
@@ -82,17 +91,16 @@ internal sealed class AclTree(ICoordinationClient client)
             yield return path = path.Parent;
     }
 
-    private async Task<bool> AskServersAsync(CancellationToken cancellationToken)
+    private async Task<EnsembleServer[]> AskServersAsync(CancellationToken cancellationToken)
     {
         try
         {
             EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { IncludeMetrics = true }, cancellationToken);
-            EnsembleServer[] answered = [.. status.Servers.Where(static server => server.Problem is null)];
-            return answered.Length > 0 && answered.All(IsInheritedOn);
+            return [.. status.Servers.Where(static server => server.Problem is null)];
         }
         catch (NotSupportedException)
         {
-            return false;
+            return [];
         }
     }
 

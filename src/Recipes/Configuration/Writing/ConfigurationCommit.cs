@@ -9,13 +9,14 @@ public sealed class ConfigurationCommit
     /// <summary>Initializes a result for a substitute of <see cref="IConfigurationWriter"/>. Its plan is empty.</summary>
     /// <param name="changes">The keys that changed.</param>
     /// <param name="revision">The revision of the change.</param>
-    /// <param name="warning">A warning about the history.</param>
+    /// <param name="warning">A warning about the change.</param>
     public ConfigurationCommit(IReadOnlyList<ConfigurationKeyChange> changes, long? revision = null, string? warning = null)
     {
         ArgumentNullException.ThrowIfNull(changes);
         var source = new CoordinationConfigurationSource();
         Plan = new(new(source, ConfigurationSnapshot.From(source, []), new(ZnodePath.Root)));
-        (Changes, Revision, Warning, Replaced) = (changes, revision, warning, []);
+        (Changes, Revision, Replaced) = (changes, revision, []);
+        Warnings = warning is null ? [] : [warning];
     }
 
     internal ConfigurationCommit(ConfigurationPlan plan, Dictionary<ZnodePath, ZnodeContent> replaced) =>
@@ -30,8 +31,11 @@ public sealed class ConfigurationCommit
     /// <summary>Gets the revision of the change, or <see langword="null"/> if nothing was written or the change is not in the history.</summary>
     public long? Revision { get; internal init; }
 
-    /// <summary>Gets a warning about the history, such as why the change was not recorded, or <see langword="null"/>.</summary>
-    public string? Warning { get; internal init; }
+    /// <summary>Gets the warnings about the change, such as an exposed key or why the change is not in the history. They contain no values.</summary>
+    public IReadOnlyList<string> Warnings { get; internal init; } = [];
+
+    /// <summary>Gets all <see cref="Warnings"/> as one text, or <see langword="null"/> if there are none.</summary>
+    public string? Warning => Warnings.Count == 0 ? null : string.Join(' ', Warnings);
 
     /// <summary>The previous content of the znodes that changed.</summary>
     internal Dictionary<ZnodePath, ZnodeContent> Replaced { get; }

@@ -10,8 +10,13 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private readonly ZnodePath _root = plan.Before.Root;
     private readonly ConfigurationHistory _history = new(client, plan.Before.Root);
-    private readonly AclLookup _acls = new(tree, plan);
-    private string? _warning = plan.Before.Head.Warning;
+
+    /// <summary>The warnings for the commit's result, from which the tool, the dashboard and the application's log take them.</summary>
+    private readonly List<string> _warnings = [];
+
+    private KeptAcls Kept => field ??= new(tree, plan.Before, _warnings);
+
+    private AclLookup Acls => field ??= new(tree, Kept, plan);
 
     /// <summary>
     /// Creates the exception for a failed commit. Every kind of conflict gets the same error code, so that callers need only one check.
@@ -24,22 +29,46 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         _ => new(error, $"The server rejected the change to {path}: {error}. Nothing was changed.", path),
     };
 
-    public async Task<ConfigurationCommit> CommitAsync(string? message, CancellationToken cancellationToken)
+    /// <summary>Runs the checks of a commit without writing, and returns their warnings.</summary>
+    public async Task<IReadOnlyList<string>> CheckAsync(CancellationToken cancellationToken)
     {
-        ConfigurationCommit commit = await StoreAsync(message, cancellationToken);
-        return await TryPurgeExposedAsync(commit, cancellationToken) is { } exposure
-            ? new(plan, commit.Replaced) { Revision = commit.Revision, Warning = $"{exposure} {commit.Warning}".TrimEnd() }
-            : commit;
+        await PrepareAsync(cancellationToken);
+        return _warnings;
     }
 
-    private async Task<ConfigurationCommit> StoreAsync(string? message, CancellationToken cancellationToken)
+    public async Task<ConfigurationCommit> CommitAsync(string? message, CancellationToken cancellationToken)
+    {
+        (ConfigurationCommit commit, List<TransactionStep> change) = await PrepareAsync(cancellationToken);
+        long? revision = change.Count == 0 ? null : await StoreAsync(commit, change, message, cancellationToken);
+        if (await TryPurgeExposedAsync(commit, cancellationToken) is { } exposure)
+            _warnings.Add(exposure);
+        return new(plan, commit.Replaced) { Revision = revision, Warnings = _warnings };
+    }
+
+    /// <summary>Chooses the ACLs, and applies every rule that refuses a change or warns about it. Every writer passes through here.</summary>
+    private async Task<(ConfigurationCommit, List<TransactionStep>)> PrepareAsync(CancellationToken cancellationToken)
     {
         var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
         if (commit.Replaced.Count == 0)
-            return commit;
+            return (commit, []);
+        if (plan.Before.Head.Warning is { } warning)
+            _warnings.Add(warning);
 
         List<TransactionStep> change = await AddParentsAndAclsAsync(cancellationToken);
         await RequireNoExposureAsync(commit, cancellationToken);
+        if (plan.Before.Source.Layout != ConfigurationLayout.JsonDocument)
+        {
+            _warnings.AddRange(await new SectionProtection(tree, Kept, plan).CheckAsync(cancellationToken));
+            await ListShift.CheckAsync(tree, plan, cancellationToken);
+            await Kept.PrepareAsync(plan, cancellationToken);
+        }
+
+        return (commit, change);
+    }
+
+    /// <returns>The revision, or null if the change is not in the history.</returns>
+    private async Task<long?> StoreAsync(ConfigurationCommit commit, List<TransactionStep> change, string? message, CancellationToken cancellationToken)
+    {
         string author = await writer.GetAuthorAsync(cancellationToken);
         StoredConfiguration current = plan.Before;
         string? problem = current.Head.Problem?.Message;
@@ -62,7 +91,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             if (rejection is null)
             {
                 await TryTrimAsync(revision.Head.Path, cancellationToken);
-                return new(plan, commit.Replaced) { Revision = revision.Number, Warning = _warning };
+                return revision.Number;
             }
 
             if (!IsConflict(rejection.Error))
@@ -84,8 +113,22 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             problem = current.Head.Problem?.Message ?? (isStuck ? $"{rejection.Path} is in the way. Purge the history." : null);
         }
 
-        await SendAsync(change, revision: null, cancellationToken);
-        return new(plan, commit.Replaced) { Warning = $"The change is not in the history, where it appears as a gap. {problem} {_warning}".TrimEnd() };
+        await SendUnrecordedAsync(change, cancellationToken);
+        _warnings.Add($"The change is not in the history, where it appears as a gap. {problem}");
+        return null;
+    }
+
+    private async Task SendUnrecordedAsync(List<TransactionStep> change, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SendAsync(change, revision: null, cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.BadArguments && Kept.Steps.Count > 0)
+        {
+            Kept.Abandon("With the ACLs, the request is too large.");
+            await SendAsync(change, revision: null, cancellationToken);
+        }
     }
 
     /// <summary>Sends the change with its revision. A new history that may not start where it belongs starts in the client's chroot.</summary>
@@ -103,7 +146,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
         PendingRevision revision = await prepare(head);
         if (revision.Purged > 0)
-            _warning = $"The earlier revisions were purged, because {_root} is now protected and they were not. {_warning}".TrimEnd();
+            _warnings.Add($"The earlier revisions were purged, because {_root} is now protected and they were not.");
         return (revision, await SendAsync(change, revision, cancellationToken));
     }
 
@@ -144,7 +187,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         foreach (ZnodePath path in changed)
         {
             replaced[path] = before.TryGetValue(path, out Znode? znode)
-                ? new(znode.Data.ToArray(), await _acls.GetAsync(path, cancellationToken), znode.Stat.Czxid)
+                ? new(znode.Data.ToArray(), await Acls.GetAsync(path, cancellationToken), znode.Stat.Czxid)
                 : ZnodeContent.Missing;
 
             // Another client has just deleted the znode, so its ACL is unknown. The old value must not enter the history without that ACL.
@@ -182,10 +225,11 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                 steps.Insert(0, new(OpCode.Create, path));
         }
 
+        await Kept.LoadAsync(from step in plan.Steps where step.Type == OpCode.Create select Kept.KeyOf(step.Path), cancellationToken);
         foreach (TransactionStep step in plan.Steps)
         {
             steps.Add(step.Type == OpCode.Create
-                ? step with { Acl = AclLookup.RequireComplete(await _acls.GetAsync(step.Path, cancellationToken), step.Path) }
+                ? step with { Acl = AclLookup.RequireComplete(await Acls.GetAsync(step.Path, cancellationToken), step.Path) }
                 : step);
         }
 
@@ -196,7 +240,9 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     /// <returns>Null if the transaction committed, or the reason why the server rejected the history record.</returns>
     private async Task<Rejection?> SendAsync(List<TransactionStep> change, PendingRevision? revision, CancellationToken cancellationToken)
     {
-        List<TransactionStep> steps = [.. change, .. revision?.Steps ?? []];
+        // The kept ACLs and a new history can both need the same parent.
+        List<TransactionStep> steps = [.. change, .. Kept.Steps];
+        steps.AddRange(revision?.Steps.ExceptBy(Kept.Steps.Select(static step => step.Path), static step => step.Path) ?? []);
         if (await SendUntilKnownAsync(steps, revision, cancellationToken) is not { } failed)
             return null;
 
@@ -208,7 +254,13 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                 failed.Error, $"{nested} is the history of another configuration root. Nothing was changed. Check the root, or delete that history first.", nested);
         }
 
-        return index < change.Count ? throw Failure(failed.Error, steps[index].Path) : new(failed.Error, steps[index].Path);
+        if (index >= change.Count + Kept.Steps.Count)
+            return new(failed.Error, steps[index].Path);
+        if (index < change.Count || (IsConflict(failed.Error) && failed.Error != ErrorCode.NotEmpty))
+            throw Failure(failed.Error, steps[index].Path);
+
+        Kept.Abandon($"The server rejected {steps[index].Path}: {failed.Error}.");
+        return await SendAsync(change, revision, cancellationToken);
     }
 
     /// <summary>

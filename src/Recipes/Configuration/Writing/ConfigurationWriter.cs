@@ -1,6 +1,8 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes;
 
@@ -59,6 +61,9 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         get => _author ?? LocalUser;
         init => _author = InstanceReport.Clean(value ?? throw new ArgumentNullException(nameof(value)));
     }
+
+    /// <summary>Receives the warnings of each commit, because application code often discards the result.</summary>
+    internal ILogger Logger { get; init; } = NullLogger.Instance;
 
     private static string LocalUser => $"{Environment.UserName}@{Environment.MachineName}";
 
@@ -151,19 +156,33 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <exception cref="OutcomeUnknownException">A reply was lost, and the writer could not find out whether the change was stored.</exception>
     /// <exception cref="CoordinationException">
     /// Nothing was changed. The code is <see cref="ErrorCode.BadVersion"/> if another client changed a znode that the plan relies on, and
-    /// <see cref="ErrorCode.InvalidAcl"/> if a rollback would expose an old value to more readers.
+    /// <see cref="ErrorCode.InvalidAcl"/> if a value would get readers that its section, its list element or its old ACL does not admit.
     /// </exception>
     public async Task<ConfigurationCommit> CommitAsync(ConfigurationPlan plan, string? message = null, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(plan);
-        if (plan.Before.Source != _source)
-            throw new ArgumentException("The plan is based on a read by another writer.", nameof(plan));
+        RequireOwn(plan);
         if (message?.Length > MaxMessageLength)
             throw new ArgumentException($"The message has more than {MaxMessageLength} characters.", nameof(message));
 
         await LeaveContext.Now();
         message ??= plan.Revision is { } revision ? Invariant($"Roll back to revision {revision}") : null;
-        return await new ConfigurationTransaction(_client, this, plan, new(_client)).CommitAsync(message, cancellationToken);
+        ConfigurationCommit commit = await new ConfigurationTransaction(_client, this, plan, new(_client)).CommitAsync(message, cancellationToken);
+        foreach (string warning in commit.Warnings)
+            ConfigurationLog.LogCommitWarning(Logger, Root.Value, warning);
+        return commit;
+    }
+
+    /// <summary>Runs the checks with which <see cref="CommitAsync"/> starts, and writes nothing. The server can still reject the commit.</summary>
+    /// <param name="plan">A plan that is based on a read by this writer.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The warnings that are known before the commit.</returns>
+    /// <exception cref="ArgumentException">The plan is another writer's.</exception>
+    /// <exception cref="CoordinationException">The commit would be refused. See <see cref="CommitAsync"/>.</exception>
+    public async Task<IReadOnlyList<string>> CheckAsync(ConfigurationPlan plan, CancellationToken cancellationToken = default)
+    {
+        RequireOwn(plan);
+        await LeaveContext.Now();
+        return await new ConfigurationTransaction(_client, this, plan, new(_client)).CheckAsync(cancellationToken);
     }
 
     /// <summary>Reverts one change by committing a new one. It keeps later changes to other znodes, and needs no history.</summary>
@@ -290,11 +309,52 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         return warnings;
     }
 
+    /// <summary>Finds the keys that are readable by an identity that may not read their section. Call it after you change an ACL.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="path">The znode or subtree whose ACL changed. A root is found by its history or its status reports.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>Warnings that name the keys, or that say why the root around <paramref name="path"/> could not be checked.</returns>
+    public static async Task<IReadOnlyList<string>> FindExposedKeysAsync(
+        ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        await LeaveContext.Now();
+        IEnumerable<ZnodePath> recorded = (await ConfigurationLocator.FindHistoriesAsync(client, path, cancellationToken)).Select(static entry => entry.Root);
+        List<string> warnings = [];
+        foreach (ZnodePath root in recorded.Union(await ConfigurationLocator.GetReportedRootsAsync(client, path, cancellationToken)))
+        {
+            try
+            {
+                if (await ConfigurationLocator.FindSourceAsync(client, root, cancellationToken) is not { Layout: not ConfigurationLayout.JsonDocument } source)
+                    continue;
+
+                StoredConfiguration stored = await new ConfigurationWriter(client, source).ReadAsync(cancellationToken);
+                var tree = new AclTree(client);
+                warnings.AddRange(await new SectionProtection(tree, new(tree, stored, warnings), new(stored)).ListAsync(path, cancellationToken));
+            }
+            catch (Exception e) when (e is CoordinationException or InvalidDataException or TimeoutException)
+            {
+                // An ACL for a whole root may well exclude this client, and restricts no section.
+                if (!root.IsAtOrBelow(path))
+                    warnings.Add($"Cannot check whether keys under {root} are stored outside the ACL of {path}. {e.Message}");
+            }
+        }
+
+        return [.. warnings.Distinct(StringComparer.Ordinal)];
+    }
+
     internal async Task<string> GetAuthorAsync(CancellationToken cancellationToken) =>
         _author ?? await GetDefaultAuthorAsync(_client, cancellationToken);
 
     internal static Task BackOffAsync(int attempt, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(10 * attempt)), TimeProvider.System, cancellationToken);
+
+    private void RequireOwn(ConfigurationPlan plan)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        if (plan.Before.Source != _source)
+            throw new ArgumentException("The plan is based on a read by another writer.", nameof(plan));
+    }
 
     private async Task<ConfigurationCommit> UpdateAsync(
         Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)

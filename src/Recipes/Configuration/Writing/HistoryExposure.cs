@@ -44,19 +44,6 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
         }
     }
 
-    /// <summary>
-    /// Whether an identity can read a history record but no longer the znode that it came from. If the server has masked the digests, as it
-    /// does for a client without the admin permission, only the user names are compared.
-    /// </summary>
-    private static bool Exposes(IReadOnlyList<Acl> record, IReadOnlyList<Acl> current)
-    {
-        static Acl Masked(Acl entry) => entry.Scheme == "digest" ? entry with { Id = $"{entry.Id?.Split(':')[0]}:x" } : entry;
-
-        return record.Concat(current).Any(static entry => entry.Scheme == "digest" && entry == Masked(entry))
-            ? AclLookup.AddsReaders([.. record.Select(Masked)], [.. current.Select(Masked)])
-            : AclLookup.AddsReaders(record, current);
-    }
-
     /// <returns>Null if the znode does not exist.</returns>
     private static async Task<T?> ReadAsync<T>(ValueTask<T> read)
         where T : class
@@ -98,19 +85,19 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
     private async Task<bool> IsExposedAsync(OldValue value, CancellationToken cancellationToken)
     {
         IReadOnlyList<Acl>? stored = await _acls.GetStoredAsync(value.Znode, cancellationToken);
-        if (stored is not null && Exposes(value.Acl, stored))
+        if (stored is not null && AclLookup.Exposes(value.Acl, stored))
             return true;
 
         EffectiveAcl key = await _acls.GetEffectiveAsync(value.Znode, cancellationToken);
         if (AclTree.IsOpen(value.Acl))
         {
             EffectiveAcl record = await _acls.GetEffectiveAsync(value.Revision, cancellationToken);
-            return Exposes(record.Entries, key.Entries) || GrantWouldExpose(record, key);
+            return AclLookup.Exposes(record.Entries, key.Entries) || GrantWouldExpose(record, key);
         }
 
         // The record has a copy of an ACL. Once the znode with that ACL is deleted, its ancestors say nothing about the value's readers.
         ZnodePath owner = InheritedAcl.OfRecord(value.Record, value.Acl)?.OwnerOf(value.Znode, root) ?? value.Znode;
-        return await _acls.GetStoredAsync(owner, cancellationToken) is not null && Exposes(value.Acl, key.Entries);
+        return await _acls.GetStoredAsync(owner, cancellationToken) is not null && AclLookup.Exposes(value.Acl, key.Entries);
     }
 
     /// <summary>Whether a grant above a protected section would reach the record but not the key. Most grants do not check the history.</summary>

@@ -1,0 +1,200 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Tests.Settings;
+
+/// <summary>Plays changes to protected keys through every writer, and reads as an outsider that may read the rest of the root.</summary>
+public abstract class ProtectedValueContract(string server, TimeProvider? clock, bool inherits)
+{
+    private const string Section = "set Secrets:Db hunter1; protect Secrets";
+    private const string Tenant = """import {"Tenants":[{"Key":"hunter1"}]}""";
+    private const string Insertion = """import {"Tenants":[{"Key":"new"},{"Key":"hunter1"}]}""";
+
+    private static readonly Acl[] Shared = [.. Acl.Creator, new(Permissions.Read, "ip", "127.0.0.1")];
+
+    /// <summary>The steps, and the cause for which the last one is refused. Revision 1 precedes them.</summary>
+    private static readonly (string Steps, string? Refusal)[] Table =
+    [
+        ($"{Section}; rm Secrets:Db; set Secrets:Database hunter2; rm Secrets:Database; set SECRETS:A:B hunter3", null),
+        ($$"""{{Section}}; import {"Vat":1} --prune; set Secrets:Db hunter2""", null),
+        ($"{Section}; rollback 1; set Secrets:Db hunter2", null),
+        ($"{Section}; rm Secrets:Db; rollback 2; set Secrets:Other hunter2", null),
+        ($"{Section}; set Secrets:Db --null; set Secrets:Db hunter2", null),
+        ($"{Section}; set Secrets {{}} --section --yes; set Secrets:Db hunter2", null),
+        ("set Db:Password hunter1; protect Db/Password; rm Db:Password; set Db:Host db; set Db:Password hunter2", null),
+        ($"{Section}; set Secrets:prod/db hunter2", "stored outside"),
+        ($$$"""{{{Section}}}; import {"Secrets":{"https://db/":"hunter2"}}""", "stored outside"),
+        ($"{Section}; rm Secrets:Db; set secrets:prod/db hunter2", "stored outside"),
+        ($"{Section}; set Secrets:prod/db --null; set Secrets:prod/db hunter2", "stored outside"),
+        ($$$"""{{{Section}}}; import {"Secrets":{"Db":"\ufeffhunter2"}}""", "stored outside"),
+        ($"{Section}; set Routes:a/b 1; protect :extra-keys; rm Routes:a/b; set Secrets:prod/db hunter2", null),
+        ($"{Tenant}; protect Tenants/0/Key; {Insertion}", "another element"),
+        ($"{Insertion}; protect Tenants/1; {Tenant}", "another element"),
+        ($"{Tenant}; protect Tenants; {Insertion}", null),
+        ($$"""{{Tenant}}; protect Tenants/0/Key; {{Tenant}}; import {"Tenants":[{"Key":"hunter2"},{"Key":"new"}]}""", null),
+    ];
+
+    public static TheoryData<WriterKind> Writers => [.. Enum.GetValues<WriterKind>()];
+
+    public static TheoryData<WriterKind, string, string?> Cases =>
+        [.. from writer in Enum.GetValues<WriterKind>() from row in Table select (writer, row.Steps, row.Refusal)];
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public async Task An_outsider_never_reads_a_protected_value(WriterKind writer, string steps, string? refusal)
+    {
+        await using ProtectedRoot root = await CreateAsync(writer, Shared);
+        int last = steps.LastIndexOf("; ", StringComparison.Ordinal);
+        await PlayAsync(root, steps[..last]);
+        long before = (await root.Writer.ReadAsync()).Zxid;
+
+        WriteOutcome outcome = await root.RunAsync(steps[(last + 2)..]);
+
+        Assert.Empty(await root.FindLeaksAsync());
+        Assert.Matches(refusal ?? "^$", outcome.Message);
+        Assert.DoesNotContain("hunter", outcome.Message, StringComparison.Ordinal);
+        Assert.Equal((refusal is not null, refusal is not null), (outcome.IsRefused, (await root.Writer.ReadAsync()).Zxid == before));
+    }
+
+    [Theory]
+    [MemberData(nameof(Writers))]
+    public async Task A_root_with_one_ACL_throughout_or_none_gets_no_refusal_or_warning(WriterKind writer)
+    {
+        foreach (IReadOnlyList<Acl> acl in (IReadOnlyList<Acl>[])[Acl.Creator, Acl.Open])
+        {
+            await using ProtectedRoot root = await CreateAsync(writer, acl);
+            await PlayAsync(root, $"set Secrets:Db hunter1; {Tenant}");
+            await PlayAsync(root, $"set Secrets:a/b hunter2; set Secrets:a/b hunter3; {Insertion}; {Tenant}; rm Secrets:Db; set Secrets:Db hunter4");
+            await PlayAsync(root, """set Secrets:Db --null; import {"Vat":1} --prune; rollback 5""");
+
+            // With inherited ACLs, this mixes copies of the root's ACL with open znodes.
+            await root.Writer.PurgeHistoryAsync();
+            await root.Ann.SetAclAsync("/config/Secrets", acl);
+            await root.Ann.SetAclAsync("/config/Tenants/0", acl);
+            await PlayAsync(root, $"set Secrets:c/d hunter5; {Insertion}; rm Secrets:Db");
+
+            Assert.Null(await root.Ann.ExistsAsync("/config/:config-history/acls"));
+            Assert.Equal(acl == Acl.Open, (await root.FindLeaksAsync()).Count > 0);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Writers))]
+    public async Task An_exposed_key_is_named_and_can_be_changed_with_a_warning(WriterKind writer)
+    {
+        const string Import = """import {"Secrets":{"Db":"hunter1","prod/db":"hunter2"}}""";
+        await using ProtectedRoot root = await CreateAsync(writer, Shared);
+        await PlayAsync(root, Import);
+
+        AssertWarns("can read 'Secrets:prod/db'.", await root.RunAsync("protect Secrets"));
+        await PlayAsync(root, $"{Import}; set Routes:a/b 1");
+        AssertWarns("can read 'Secrets:prod/db'.", await root.RunAsync("set Secrets:prod/db hunter3"));
+        AssertWarns("Purge the history", await root.RunAsync("rm Secrets:prod/db"));
+        AssertWarns("can read 'Secrets:prod/db'.", await root.RunAsync("rollback 4"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Writers))]
+    public async Task A_key_is_removed_with_a_warning_if_its_ACL_cannot_be_kept(WriterKind writer)
+    {
+        await using ProtectedRoot root = await CreateAsync(writer, Shared);
+        await PlayAsync(root, Section);
+        await root.Ann.CreateOrSetAsync("/config/:config-history/acls", "");
+        await root.Ann.SetAclAsync("/config/:config-history/acls", Acl.ReadOnly);
+
+        AssertWarns("ACL of /config/Secrets could not be kept", await root.RunAsync("rm Secrets:Db"));
+
+        Assert.Equal(["Vat"], (await root.Writer.ReadAsync()).Snapshot.Values.Keys);
+    }
+
+    [Fact]
+    public async Task A_kept_ACL_is_no_key_survives_a_purge_and_is_used_once()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Shared);
+        await PlayAsync(root, $"{Section}; rm Secrets");
+        Assert.Equal(["Vat"], (await root.Writer.ReadAsync()).Snapshot.Values.Keys);
+        Assert.DoesNotContain(await root.Writer.GetHistoryAsync(), static revision => revision.Kind == ConfigurationRevisionKind.Gap);
+
+        await root.Writer.PurgeHistoryAsync();
+        await PlayAsync(root, "set Secrets:Db hunter2");
+        Assert.Empty(await root.FindLeaksAsync());
+
+        await root.Ann.SetAclAsync("/config/Secrets", Shared);
+        await PlayAsync(root, "rm Secrets; set Secrets:Public hunter3");
+        Assert.Contains("/config/Secrets/Public", await root.FindLeaksAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_ACL_on_the_section_alone_is_enough_only_if_the_server_passes_it_on(bool isRootOpen)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, isRootOpen ? Acl.Open : Shared);
+        await PlayAsync(root, "set Secrets:Db:User sa");
+
+        CommandResult result = await root.Tool.SucceedAsync("acl", "set", "/config/Secrets", "auth::cdrwa");
+
+        Assert.Equal(!inherits, result.Error.Contains("can read 'Secrets:Db:User'", StringComparison.Ordinal));
+        Assert.Equal(!inherits && !isRootOpen, (await root.RunAsync("set Secrets:Db:Password hunter1")).IsRefused);
+        Assert.Empty(await root.FindLeaksAsync());
+    }
+
+    [Fact]
+    public async Task A_subsection_that_is_published_on_purpose_accepts_new_keys()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Shared);
+        await PlayAsync(root, "set Mail:Public:A 1; set Secrets:Public:A 1; protect Secrets");
+        await root.Ann.SetAclAsync("/config/Mail/Public", [.. Acl.Creator, .. Acl.ReadOnly]);
+        await root.Ann.SetAclAsync("/config/Secrets/Public", [.. Acl.Creator, .. Acl.ReadOnly]);
+
+        await PlayAsync(root, "set Mail:Public:B 1");
+        AssertWarns("can read 'Secrets:Public:B'", await root.RunAsync("set Secrets:Public:B 1"));
+    }
+
+    [Fact]
+    public async Task A_dry_run_is_refused_like_the_import()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Tool, Shared);
+        await PlayAsync(root, $"{Tenant}; protect Tenants/0");
+
+        root.Tool.WithInput(Insertion["import ".Length..]);
+
+        (await root.Tool.RunAsync("config", "import", "-", "--dry-run")).Expect(ExitCodes.Rejected, "another element");
+    }
+
+    [Fact]
+    public async Task A_dashboard_that_cannot_read_the_whole_root_creates_no_exposed_znode()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Shared);
+        await PlayAsync(root, $"{Section}; rm Secrets; set Mail:User a; protect Mail");
+        await root.Ann.CreateAsync("/config/Hidden", options: new() { Acl = [new(Permissions.All, "digest", "bob:hash")] });
+
+        AssertWarns("not in the history", await root.PostAsync("save", new { path = "/config/Mail/Password", text = "hunter2" }));
+        Assert.True((await root.PostAsync("save", new { path = "/config/Secrets/Db", text = "hunter3" })).IsRefused);
+
+        await root.Ann.DeleteAsync("/config/Hidden");
+        Assert.Empty(await root.FindLeaksAsync());
+    }
+
+    private static void AssertWarns(string warning, WriteOutcome outcome) =>
+        Assert.True(!outcome.IsRefused && outcome.Message.Contains(warning, StringComparison.Ordinal), outcome.ToString());
+
+    /// <summary>Runs steps that must succeed without a warning.</summary>
+    private static async Task PlayAsync(ProtectedRoot root, string steps)
+    {
+        foreach (string step in steps.Split("; "))
+        {
+            WriteOutcome outcome = await root.RunAsync(step);
+            Assert.True(outcome is (false, ""), $"{step}: {outcome}");
+        }
+    }
+
+    private async Task<ProtectedRoot> CreateAsync(WriterKind writer, IReadOnlyList<Acl> acl)
+    {
+        var root = new ProtectedRoot(server, clock, writer);
+        await root.Ann.CreateAsync("/config", options: new() { Acl = acl });
+        await root.Writer.SetAsync("Vat", "19");
+        return root;
+    }
+}

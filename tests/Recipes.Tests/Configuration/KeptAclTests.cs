@@ -1,0 +1,90 @@
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Recipes.Tests;
+
+public sealed class KeptAclTests : HostFixture
+{
+    private static readonly Acl[] Secret = [new(Permissions.All, "ip", "127.0.0.1")];
+
+    [Fact]
+    public async Task The_injected_writer_logs_its_warnings_and_a_running_application_sees_no_kept_ACL()
+    {
+        using IHost host = BuildHost();
+        IConfigurationWriter writer = host.Services.GetRequiredService<IConfigurationWriter>();
+        await writer.ImportAsync("""{"Secrets": {"Db": 1, "a/b": 1}}""");
+        await Writer.SetAclAsync("/config/Secrets", Secret);
+        await writer.RemoveAsync("Secrets:Db");
+
+        ConfigurationCommit commit = await writer.SetAsync("Secrets:a/b", "2");
+
+        Assert.EndsWith(Assert.Single(commit.Warnings), Assert.Single(Log.GetSnapshot(), static line => line.Id == 3215).Message, StringComparison.Ordinal);
+        await UntilAsync(() => ConfigurationOf(host)["Secrets:a/b"] == "2", "the change arrives");
+        Assert.Empty(ConfigurationOf(host).GetSection("").GetChildren());
+    }
+
+    [Fact]
+    public async Task One_change_can_start_the_history_and_keep_an_ACL_for_a_writer_in_another_chroot()
+    {
+        await Writer.CreateAsync("/shop");
+        await Writer.CreateAsync("/shop/Password", "1"u8.ToArray(), new() { Acl = Secret });
+        await using CoordinationClient inside = TestClient.Create($"{Server.ConnectionString}/shop");
+
+        Assert.Equal(1, (await new ConfigurationWriter(inside, "/").RemoveAsync("Password")).Revision);
+        await new ConfigurationWriter(Writer, "/shop").SetAsync("Password", "2");
+
+        Assert.Equal(Secret, (await Writer.GetAclAsync("/shop/Password")).Entries);
+    }
+
+    [Theory]
+    [InlineData(FrameDirection.ToServer)]
+    [InlineData(FrameDirection.ToClient)]
+    public async Task The_ACL_is_kept_although_the_transaction_or_its_reply_is_lost(FrameDirection direction)
+    {
+        await using var proxy = FaultProxy.Start(Server.ConnectionString);
+        await using CoordinationClient client = TestClient.Create(proxy.ConnectionString);
+        var writer = new ConfigurationWriter(client, "/config");
+        await writer.SetAsync("Password", "1");
+        await Writer.SetAclAsync("/config/Password", Secret);
+        int seen = 0;
+        proxy.Filter = frame => frame.Direction == direction && frame.Body.Span.IndexOf("0000000002"u8) >= 0 && Interlocked.Increment(ref seen) == 1
+            ? FrameVerdict.Cut
+            : FrameVerdict.Forward;
+
+        Assert.Empty((await writer.RemoveAsync("Password")).Warnings);
+        await writer.SetAsync("Password", "2");
+
+        Assert.NotEqual(0, seen);
+        Assert.Equal(Secret, (await Writer.GetAclAsync("/config/Password")).Entries);
+    }
+
+    [Fact]
+    public async Task A_Spring_key_keeps_its_ACL_when_it_returns_at_another_path()
+    {
+        var writer = new ConfigurationWriter(Writer, "/config", ConfigurationLayout.SpringCloud);
+        await writer.SetAsync("a", "1");
+        await Writer.CreateAsync("/config/application/db.password", "1"u8.ToArray(), new() { Acl = Secret });
+
+        await writer.RemoveAsync("db:password");
+        await writer.SetAsync("db:password", "2");
+
+        Assert.Equal(Secret, (await Writer.GetAclAsync("/config/application/db/password")).Entries);
+    }
+
+    [Fact]
+    public async Task A_long_protected_list_of_equal_values_can_shift()
+    {
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.SetAsync("List", "");
+        await Writer.SetAclAsync("/config/List", Secret);
+        string elements = string.Join(',', Enumerable.Repeat("1,2", 1000));
+        await writer.ImportAsync($$"""{"List": [{{elements}}]}""");
+
+        ConfigurationCommit commit = await writer.ImportAsync($$"""{"List": [0,{{elements}}]}""");
+
+        Assert.Equal((2001, null), (commit.Changes.Count, commit.Warning));
+    }
+}
