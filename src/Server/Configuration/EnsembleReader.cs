@@ -27,6 +27,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         QuorumConfiguration members = ensemble.DynamicFile is { } dynamic
             ? ReadDynamic(dynamic, lines)
             : MembershipRules.Parse(file, () => QuorumConfiguration.Parse(lines));
+        ensemble.Listed = members;
         if (ensemble.MembersInDataDirectory)
         {
             ReadStored(members, image);

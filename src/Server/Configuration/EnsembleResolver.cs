@@ -44,6 +44,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         }
 
         QuorumConfiguration listed = MembershipRules.Parse(Source, ensemble.ToConfiguration);
+        ensemble.Listed = listed;
         ensemble.OverridesStoredList = ensemble.DiscardsStoredList || file.IsEmptied;
         QuorumConfiguration? kept = ensemble.OverridesStoredList ? null : file.ReadCommitted();
         QuorumConfiguration members = kept ?? listed;

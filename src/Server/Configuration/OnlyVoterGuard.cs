@@ -12,10 +12,7 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 internal sealed class OnlyVoterGuard
 {
-    private const string PermissionName = "lead-alone";
-
     private readonly CoordinationServerOptions _options;
-    private readonly IDisk _disk;
     private readonly string _file;
     private readonly DynamicConfigurationFiles _files;
     private readonly LastMembersFile _last;
@@ -32,11 +29,10 @@ internal sealed class OnlyVoterGuard
     public OnlyVoterGuard(CoordinationServerOptions options, IDisk disk, string file)
     {
         _options = options;
-        _disk = disk;
         _file = file;
         _files = new(disk, file);
         _last = new(disk, options.DataDirectory);
-        _permission = Path.Combine(Path.GetFullPath(options.DataDirectory), PermissionName);
+        _permission = PermissionIn(options.DataDirectory);
         _listed = options.Ensemble.Members!;
         _own = options.Ensemble.Own!;
         _isPermitted = disk.Exists(_permission);
@@ -53,6 +49,9 @@ internal sealed class OnlyVoterGuard
         $"If the other voters are stopped for good, create the empty file '{_permission}' and restart this server. Writes that only they have "
         + "are then lost";
 
+    /// <summary>The file that lets a former member serve alone. It is deleted after the last check of a start that reads it.</summary>
+    public static string PermissionIn(string dataDirectory) => Path.Combine(Path.GetFullPath(dataDirectory), "lead-alone");
+
     /// <summary>Changes the ensemble options so that a quorum needs the other voters, if there are any. The data directory must be locked.</summary>
     /// <exception cref="ServerConfigurationException">There are other voters, and this server cannot join them with its settings.</exception>
     public void Apply(RecoveredState state, Action<string> warn)
@@ -63,7 +62,6 @@ internal sealed class OnlyVoterGuard
             LeadAlone(ReconfigOperation.ReadFromTree(state.Tree), warn);
         else
             RequireOtherVoters(state, warn);
-        SmallFile.Remove(_disk, _permission);
     }
 
     /// <summary>

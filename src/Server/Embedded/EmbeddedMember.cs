@@ -224,6 +224,7 @@ public sealed class EmbeddedMember
             Loggers = MemberLoggers.For(Id, _options.LoggerFactory),
             Time = _time ?? TimeProvider.System,
             UsesManualTime = _time is not null,
+            IsEmbedded = true,
             Gate = Gate,
             StatusChanged = (status, isServing) => Observe(ObservedState.Of(status, isServing)),
         };

@@ -101,13 +101,13 @@ internal sealed class Member : IAsyncDisposable
     /// <exception cref="ServerConfigurationException">The ensemble options are invalid.</exception>
     /// <exception cref="StorageException">The stored data cannot be used.</exception>
     public static Member? Open(
-        CoordinationServerOptions options, IDisk disk, StorageOptions storage, ServerLog log, ServerEnvironment environment)
+        CoordinationServerOptions options, IDisk disk, StorageOptions storage, FormerVotersGuard guard, ServerLog log, ServerEnvironment environment)
     {
         if (options.Ensemble is not { Members: { } members, Own: { } own })
             return null;
 
         PeerSecurity security = PeerSecurity.Create(options, log, environment.Time);
-        IConfigurationStore? configurations = ConfigurationFiles.Open(options, disk);
+        IConfigurationStore? configurations = guard.Observe(ConfigurationFiles.Open(options, disk));
         OnlyVoterGuard? onlyVoter = options.Ensemble.ListFile is { } file ? new(options, disk, file) : null;
         bool isOutdated = onlyVoter is { IsOutdatedIfEmpty: true };
         MemberStore store = MemberStore.Open(disk, storage with
@@ -144,7 +144,7 @@ internal sealed class Member : IAsyncDisposable
 
     /// <summary>Chooses the member list to start with, from the options and the recovered data.</summary>
     /// <exception cref="ServerConfigurationException">The <c>zoo.cfg</c> is outdated, and this server cannot join the ensemble with it.</exception>
-    public EnsembleMembership MembershipFor(RecoveredMember found)
+    public EnsembleMembership MembershipFor(RecoveredMember found, FormerVotersGuard guard)
     {
         OnlyVoter?.Apply(found.State, _log.Configuration);
         _proposed = ConfigurationFiles.ProposedOf(_options, found.State);
@@ -153,6 +153,7 @@ internal sealed class Member : IAsyncDisposable
         Members = ConfigurationFiles.CommittedOf(_options, _proposed);
         if (!Members.HasSameMembers(_options.Members!))
             _log.Configuration(ExplainReplaced());
+        guard.AdmitMember(Members, _proposed);
         return new EnsembleMembership(Settings, Store.StartOf(found, Members, _proposed));
     }
 
@@ -177,10 +178,11 @@ internal sealed class Member : IAsyncDisposable
         ObserverMasterPort = _options.ObserverMasterPort,
         Notify = _elections.Send,
         Configurations = _configurations,
+        ForDialing = _options.ForDialing,
         ConfigurationChanged = (committed, proposed) =>
         {
-            _elections.SetConfiguration(committed, proposed);
-            Check.SetMembers(committed);
+            _elections.SetConfiguration(_options.ForDialing(committed), ForDialing(proposed));
+            Check.SetMembers(_options.ForDialing(committed));
             _ports?.Follow(proposed ?? committed);
             _clientPorts.Check(committed);
         },
@@ -192,11 +194,11 @@ internal sealed class Member : IAsyncDisposable
     public async Task StartAsync(ReplicaLoop loop, CoordinationServerOptions options, SessionPasswords passwords, CancellationToken cancellationToken)
     {
         _loop = loop;
-        _elections.Attach(loop, Members, _proposed);
+        _elections.Attach(loop, _options.ForDialing(Members), ForDialing(_proposed));
 
         // Session 0 never exists, so its password shows which secret is in use and opens nothing.
         SharedSettings shared = SharedSettings.Of(Settings.Sid, options, passwords.AreKeyed ? passwords.For(0) : null);
-        Check.Start(new PeerProbe(shared, _security, _elections.Resolver.ConnectAsync) { Process = Check.Process }, Members);
+        Check.Start(new PeerProbe(shared, _security, _elections.Resolver.ConnectAsync) { Process = Check.Process }, _options.ForDialing(Members));
         _ports = new MemberPorts(_options, loop.Learners!, _elections, _addresses, Check, _log);
         await _ports.OpenAsync(loop.Failed, cancellationToken);
         _ports.Follow(_proposed ?? Members);
@@ -262,6 +264,8 @@ internal sealed class Member : IAsyncDisposable
         + $"previous member list (version {Members.Version:x}) applies, not the list in '{_options.ConfigurationFile}'. To use the list in "
         + $"that file instead, stop all members and, on each, delete the '.dynamic.next' file next to it. Acknowledged writes can be lost "
         + $"if a quorum of that list does not have the latest data");
+
+    private QuorumConfiguration? ForDialing(QuorumConfiguration? proposed) => proposed is null ? null : _options.ForDialing(proposed);
 
     private void RewriteOutdatedFile(PeerStatus status, bool isServing)
     {

@@ -26,6 +26,9 @@ internal sealed record ServerEnvironment
     /// <summary>Whether <see cref="Time"/> is a fake clock that a test advances.</summary>
     public bool UsesManualTime { get; init; }
 
+    /// <summary>Whether an embedded ensemble runs this server, and so decides its member list.</summary>
+    public bool IsEmbedded { get; init; }
+
     /// <summary>Returns a random number from 0 up to but excluding 1. Tests replace it to be repeatable.</summary>
     public Func<double> NextRandom { get; init; } = Random.Shared.NextDouble;
 

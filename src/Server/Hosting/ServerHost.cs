@@ -34,9 +34,8 @@ internal sealed class ServerHost : IAsyncDisposable
 
     private ServerHost(CoordinationServerOptions options, ServerEnvironment environment, AuditLog? audit, CancellationToken cancellationToken)
     {
-        _audit = audit;
+        (_audit, _time) = (audit, environment.Time);
         StoppableDisk disk = new(environment.Disk, cancellationToken);
-        _time = environment.Time;
         MonotonicClock clock = new(_time, environment.UsesManualTime);
         _usesManualTime = clock.IsManual;
         RecentProblems problems = new(environment.Loggers.CreateLogger("Coordination.Server"), clock);
@@ -46,8 +45,9 @@ internal sealed class ServerHost : IAsyncDisposable
         ExpectedData.Require(disk, storage, options);
         EnsembleResolver.Apply(options, disk, _log.Configuration);
         TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls.WithSuperUserOf(options.Security), _log, environment.Time) : null;
-        _member = Member.Open(options, disk, storage, _log, environment with { StatusChanged = problems.OnStatusChanged + environment.StatusChanged });
-        _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options);
+        FormerVotersGuard guard = new(options, disk, environment, _log.Configuration, cancellationToken);
+        _member = Member.Open(options, disk, storage, guard, _log, environment with { StatusChanged = problems.OnStatusChanged + environment.StatusChanged });
+        _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options, guard.AdmitStandalone);
 
         // Create the meter only after storage has opened. An undisposed meter stays in the process, so failed starts would leak meters.
         _metrics = new ServerMetrics(environment.Meters);
@@ -56,7 +56,7 @@ internal sealed class ServerHost : IAsyncDisposable
         {
             Replica replica = _member is null
                 ? ReplicaRecovery.Run(_storage, options, clock, _log, _metrics)
-                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, MembershipFor, options, clock, _log, _metrics);
+                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, found => MembershipFor(found, guard), options, clock, _log, _metrics);
             ExpectedData.Confirm(disk, storage);
             disk.Started();
 
@@ -268,9 +268,9 @@ internal sealed class ServerHost : IAsyncDisposable
         return clock.IsManual ? new ManualTimeRunner(runner, clock, isMember) : runner;
     }
 
-    private EnsembleMembership MembershipFor(RecoveredMember found)
+    private EnsembleMembership MembershipFor(RecoveredMember found, FormerVotersGuard guard)
     {
-        EnsembleMembership membership = _member!.MembershipFor(found);
+        EnsembleMembership membership = _member!.MembershipFor(found, guard);
         OneVoter.Report(_member.Members, ReconfigOperation.ReadFromTree(found.State.Tree), _log);
         return membership;
     }

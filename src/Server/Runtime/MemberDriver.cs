@@ -39,6 +39,7 @@ internal sealed class MemberDriver
             Log = log,
             Post = post,
             Configurations = member.Configurations,
+            ForDialing = member.ForDialing,
             ConfigurationChanged = member.ConfigurationChanged,
             MaxData = member.MaxData,
         });

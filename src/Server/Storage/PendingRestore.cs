@@ -44,6 +44,7 @@ internal sealed class PendingRestore(IDisk disk, StorageOptions storage)
         bool hasMoved = RestoreFiles.MoveAside(
             disk, storage.DataLogDirectory ?? storage.DataDirectory, last.Epoch, name => IsOldLog(name, last));
         hasMoved |= RestoreFiles.MoveAside(disk, storage.DataDirectory, last.Epoch, name => IsOldData(name, last));
+        new LocalMembersFile(disk, storage.DataDirectory).Clear();
 
         // A repeated restore finds its own record in place, which must not replace the one in the folder of old files.
         bool isOfMember = new CommitRecordFile(disk, storage, MarkerOf(last)).TryRead()?.Committed == last;

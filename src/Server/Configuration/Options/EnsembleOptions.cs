@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Protocol;
+using Coordination.Server.Configuration;
 
 namespace Coordination.Server;
 
@@ -187,6 +188,9 @@ public sealed class EnsembleOptions
     /// <summary>The member list at startup, or null for a standalone server.</summary>
     internal QuorumConfiguration? Members { get; set; }
 
+    /// <summary>The member list in this server's own settings at startup, which a stored or received list may override.</summary>
+    internal QuorumConfiguration? Listed { get; set; }
+
     /// <summary>This server's member list entry. If the server was removed from the ensemble, <see cref="Members"/> lacks it.</summary>
     internal QuorumMember? Own { get; set; }
 
@@ -198,6 +202,9 @@ public sealed class EnsembleOptions
     /// the <c>zoo.cfg</c> since the proposal.
     /// </summary>
     internal QuorumConfiguration? Replaced { get; set; }
+
+    /// <summary>Returns a list with the addresses to connect to. A leader that lists itself as 0.0.0.0 sends that address to the others.</summary>
+    internal QuorumConfiguration ForDialing(QuorumConfiguration list) => Listed is null ? list : WildcardAddress.Replace(list, Listed, Own!.Id);
 
     /// <summary>Builds the member list with the <c>zoo.cfg</c> parser, so that options and files follow the same rules.</summary>
     /// <exception cref="QuorumConfigurationException">The list is invalid.</exception>

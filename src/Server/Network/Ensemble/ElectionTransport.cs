@@ -258,6 +258,12 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         // Hosts that need a lookup come last.
         foreach (HostPort address in addresses.OrderBy(one => options.Resolver.HostOf(one.Host).Known.Addresses.Count == 0))
         {
+            if (LeadsToOwnPort(address))
+            {
+                reason = WildcardAddress.ExplainUnreachable(server, address);
+                continue;
+            }
+
             PeerHost host = options.Resolver.HostOf(address.Host);
             HostAddresses found = await host.FindAsync(_stopping.Token).ConfigureAwait(false);
             tried.Add(found);
@@ -298,6 +304,10 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         Apply(static (links, id) => links.OpenFailed(id), server);
         await Task.WhenAll(tried.Select(found => RedialIfMovedAsync(server, found, connection: null))).ConfigureAwait(false);
     }
+
+    /// <summary>A connection to a wildcard stays on this machine. Only another port there can belong to another member.</summary>
+    private bool LeadsToOwnPort(HostPort address) =>
+        address.IsWildcard && _addresses.Find(options.MyId, advertised: null).Any(own => own.Port == address.Port);
 
     /// <summary>Repeats an attempt if its lookup finds other addresses. It does so even after a success: another server may have the old one.</summary>
     private async Task RedialIfMovedAsync(long server, HostAddresses found, ElectionConnection? connection)

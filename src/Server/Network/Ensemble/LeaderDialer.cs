@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Protocol;
+using Coordination.Server.Configuration;
 
 namespace Coordination.Server.Network.Ensemble;
 
@@ -123,7 +124,7 @@ internal sealed class LeaderDialer
     {
         if (address.IsWildcard)
         {
-            _failure = $"{address.Host}: a wildcard address cannot be dialed";
+            _failure = WildcardAddress.ExplainUnreachable(_server, address);
             return [];
         }
 

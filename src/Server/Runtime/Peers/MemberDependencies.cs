@@ -33,6 +33,9 @@ internal sealed record MemberDependencies
     /// <summary>Persists the ensemble configuration. If null, a restarted member reverts to its initial configuration.</summary>
     public IConfigurationStore? Configurations { get; init; }
 
+    /// <inheritdoc cref="EnsembleOptions.ForDialing"/>
+    public Func<QuorumConfiguration, QuorumConfiguration> ForDialing { get; init; } = static list => list;
+
     /// <summary>Runs on the event loop when the committed or proposed member list changes.</summary>
     public Action<QuorumConfiguration, QuorumConfiguration?>? ConfigurationChanged { get; init; }
 

@@ -147,9 +147,9 @@ internal sealed class PeerIO(PeerIODependencies parts)
         // Try the committed address first, because the member may not listen on a proposed address yet.
         Membership membership = parts.Peer.Membership;
         List<HostPort> addresses = [];
-        foreach (QuorumMember? member in (ReadOnlySpan<QuorumMember?>)[membership.Committed.Find(sid), membership.LastSeen.Find(sid)])
+        foreach (QuorumConfiguration list in (ReadOnlySpan<QuorumConfiguration>)[membership.Committed, membership.LastSeen])
         {
-            foreach (QuorumAddress address in member?.Addresses ?? [])
+            foreach (QuorumAddress address in parts.ForDialing(list).Find(sid)?.Addresses ?? [])
             {
                 HostPort place = asObserver ? address.Quorum with { Port = parts.ObserverMasterPort } : address.Quorum;
                 if (!addresses.Contains(place))

@@ -35,6 +35,9 @@ internal sealed record PeerIODependencies
 
     public IConfigurationStore? Configurations { get; init; }
 
+    /// <inheritdoc cref="EnsembleOptions.ForDialing"/>
+    public Func<QuorumConfiguration, QuorumConfiguration> ForDialing { get; init; } = static list => list;
+
     /// <summary>Runs on the event loop when the committed or proposed member list changes.</summary>
     public Action<QuorumConfiguration, QuorumConfiguration?>? ConfigurationChanged { get; init; }
 

@@ -26,8 +26,9 @@ internal static class ExpectedData
     }
 
     /// <summary>Opens a standalone server's data. No other server could replace lost data, so it refuses to start without any.</summary>
+    /// <param name="admit">Can refuse the start. It runs before the data is marked as standalone, so that a refused member can still rejoin.</param>
     /// <exception cref="StorageException">The data is missing, damaged or inconsistent.</exception>
-    public static StorageEngine Open(IDisk disk, StorageOptions storage, CoordinationServerOptions options)
+    public static StorageEngine Open(IDisk disk, StorageOptions storage, CoordinationServerOptions options, Action admit)
     {
         if (!MayBeNew(disk, storage, options) && !HoldsData(disk, storage.SnapshotFiles) && !HoldsData(disk, storage.LogFiles))
         {
@@ -46,6 +47,7 @@ internal static class ExpectedData
                     + "ensemble's fencing tokens. Add the member list, or restore the original backup into this directory alone.");
             }
 
+            admit();
             new CommitRecordFile(disk, storage).MarkStandalone();
             return engine;
         }

@@ -24,6 +24,9 @@ internal sealed class HostFolders : IAsyncDisposable
 
     public int[] Running => [.. _running.Keys];
 
+    /// <summary>Whether a server gets the lines of its <c>zoo.cfg</c> through the Docker image's variables, and so has no file.</summary>
+    public bool UsesVariables { get; set; }
+
     public string PathOf(int id, string name) => _directory.Combine($"host-{id}/{name}").Replace('\\', '/');
 
     public string LineOf(int id) => $"127.0.0.1:{_ports[id + 3]}:{_ports[id + 7]};127.0.0.1:{_ports[id - 1]}";
@@ -75,7 +78,7 @@ internal sealed class HostFolders : IAsyncDisposable
         {
             FakeLoggerProvider log = _logs[id] = new();
             using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(log));
-            CoordinationServerOptions options = ServerConfiguration.Read(PathOf(id, "zoo.cfg"), [], new Dictionary<string, string>()).Options;
+            CoordinationServerOptions options = ReadSettings(PathOf(id, "zoo.cfg")).Options;
             _running[id] = await ServerHost.StartAsync(options, new() { Loggers = loggers }, CurrentTest.Cancellation);
         }
     }
@@ -127,18 +130,18 @@ internal sealed class HostFolders : IAsyncDisposable
         foreach (int id in ids)
             await _running[id].DisposeAsync();
         _running.Clear();
-        RecoveredState past = RetainedHistory.Load(PhysicalDisk.Instance, StorageOf(ids[0]), default, CurrentTest.Cancellation).State;
-        RecoveredState restored = RestoredState.Create(past.Tree, epoch: 1000, holdMilliseconds: 0, wallMilliseconds: 0);
+        RecoveredState restored = LoadForRestore(ids[0]);
         foreach (int id in ids)
         {
             LoseData(id);
-            using RestoreTarget target = new(PhysicalDisk.Instance, StorageOf(id));
-            target.Prepare(restored);
-            target.Commit(restored, isJoined: id != ids[0]);
+            Install(id, restored, isJoined: id != ids[0]);
         }
 
         await StartAsync(ids);
     }
+
+    /// <summary>Restores a stopped member from its own data, as <c>restore --overwrite</c> does.</summary>
+    public void RestoreInPlace(int id) => Install(id, LoadForRestore(id), isJoined: false);
 
     /// <summary>Whether a member could elect itself and commit writes without any other.</summary>
     public Task<bool> CanLeadAloneAsync(int id) =>
@@ -154,6 +157,10 @@ internal sealed class HostFolders : IAsyncDisposable
         },
         () => $"The members do not agree on the voters {string.Join(", ", voters)}.\n{this}");
 
+    public Task WaitForLeaderAsync() => Eventually.HoldsAsync(
+        async () => !(await Task.WhenAll(Running.Select(id => AskAsync(id, static peer => peer.Status.IsEstablished)))).Contains(false),
+        () => $"A member has no leader.\n{this}");
+
     public Task WaitForZnodeAsync(string path) => Eventually.HoldsAsync(
         async () => !(await Task.WhenAll(_running.Values.Select(host => host.CallAsync((replica, _) => replica.State.Tree.Find(path) is null)))).Contains(true),
         () => $"A member lacks {path}.\n{this}");
@@ -168,10 +175,34 @@ internal sealed class HostFolders : IAsyncDisposable
 
     private static long[] VotersIn(QuorumConfiguration list) => Quorum.Of(list).Voters.ToArray();
 
+    private ServerConfiguration ReadSettings(string file)
+    {
+        if (!UsesVariables)
+            return ServerConfiguration.Read(file, [], new Dictionary<string, string>());
+
+        ILookup<bool, string> isMember = File.ReadLines(file).Where(static line => line.Length > 0)
+            .ToLookup(static line => line.StartsWith("server.", StringComparison.Ordinal));
+        Dictionary<string, string> variables = new() { ["ZOO_SERVERS"] = string.Join(' ', isMember[true]) };
+        return ServerConfiguration.Read(null, isMember[false].Select(static line => $"-D{line}"), variables);
+    }
+
     private void WriteId(int id)
     {
         Directory.CreateDirectory(PathOf(id, "data"));
         File.WriteAllText(PathOf(id, "data/myid"), $"{id}\n");
+    }
+
+    private RecoveredState LoadForRestore(int id)
+    {
+        RecoveredState past = RetainedHistory.Load(PhysicalDisk.Instance, StorageOf(id), default, CurrentTest.Cancellation).State;
+        return RestoredState.Create(past.Tree, epoch: 1000, holdMilliseconds: 0, wallMilliseconds: 0);
+    }
+
+    private void Install(int id, RecoveredState restored, bool isJoined)
+    {
+        using RestoreTarget target = new(PhysicalDisk.Instance, StorageOf(id));
+        target.Prepare(restored);
+        target.Commit(restored, isJoined);
     }
 
     private StorageOptions StorageOf(int id) => new() { DataDirectory = Path.GetFullPath(PathOf(id, "data")) };

@@ -287,6 +287,24 @@ public sealed class ElectionTransportTests
         await ReadToEndAsync(first);
     }
 
+    [Fact]
+    public async Task Wildcard_that_leads_to_the_servers_own_port_is_reported_with_the_remedy()
+    {
+        await using var server = new ElectingServer(1);
+        await server.ListenAsync();
+
+        server.Begin(QuorumConfiguration.Parse($"server.1=127.0.0.1:2:{server.Port}\nserver.3=0.0.0.0:2:{server.Port}"));
+
+        await Eventually.HoldsAsync(() => Warnings().Length > 0, static () => "No failure was reported.");
+        Assert.Contains("List the real address as server.3", Warnings(), StringComparison.Ordinal);
+
+        string Warnings()
+        {
+            lock (server.Warnings)
+                return string.Join('\n', server.Warnings);
+        }
+    }
+
     private static QuorumConfiguration Configuration(params (long Id, int Port)[] members) => Servers.ConfigurationOf(members);
 
     private static Socket Listener()
