@@ -12,6 +12,7 @@ using Coordination.Bench.Etcd;
 using Coordination.Bench.Failures;
 using Coordination.Bench.Hosts;
 using Coordination.Bench.Locks;
+using Coordination.Bench.Partitions;
 using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
 using Coordination.Bench.Tls;
@@ -47,6 +48,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     ClientCommand.Create(),
     LocksCommand.Create(),
     RushCommand.Create(),
+    PartitionsCommand.Create(),
     CacheCommand.Create(),
     ChangesCommand.Create(),
     DashboardCommand.Create(),
@@ -57,6 +59,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     InheritedAclsCommand.Create(),
     DriveCommand.Create(),
     ClientCommand.Peer(),
+    PartitionWorker.Create(),
     stubServer,
 };
 return await root.Parse(args).InvokeAsync();
