@@ -12,7 +12,7 @@ internal static class ExclusiveWork
         return marker is null ? "overlap" : $"{(await client.CreateOrSetAsync("/exclusive", "written", ct)).Version}";
     }
 
-    private static FileStream? TryOpen(string path)
+    public static FileStream? TryOpen(string path)
     {
         try
         {

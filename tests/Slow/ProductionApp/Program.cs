@@ -22,6 +22,8 @@ builder.AddCoordination()
     .AddScheduledJobsHealthCheck("jobs");
 if (builder.Configuration.GetValue<bool>("export"))
     builder.AddCoordination().AddScheduledJob<Export>("export", TimeSpan.FromSeconds(1));
+if (builder.Configuration.GetValue<bool>("tenants"))
+    TenantWorker.AddTo(builder);
 builder.Services.AddDataProtection().SetApplicationName(name);
 builder.Services.AddHttpClient("services").AddServiceDiscovery();
 

@@ -1,0 +1,6 @@
+namespace Coordination.ProductionApp;
+
+internal sealed class Shop
+{
+    public string[] Tenants { get; set; } = [];
+}
