@@ -44,12 +44,11 @@ internal static class PartitionWorker
             .SetMinimumLevel(LogLevel.Warning).AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Trace));
         Channel<string> lines = Channel.CreateUnbounded<string>();
         Task printing = PrintAsync(lines.Reader);
-        using var input = new StreamReader(Console.OpenStandardInput());
-        while (await input.ReadLineAsync() is Join)
+        while (await ReadCommandAsync() is Join)
         {
             using var stop = new CancellationTokenSource();
             Task running = Task.WhenAll(Enumerable.Range(0, instances).Select(i => RunInstanceAsync($"{Environment.ProcessId}.{i}", stop.Token)));
-            while (await input.ReadLineAsync() is Heap)
+            while (await ReadCommandAsync() is Heap)
                 lines.Writer.TryWrite($"{Heap} {GC.GetTotalMemory(forceFullCollection: true)}");
             await stop.CancelAsync();
             await running;
@@ -76,6 +75,10 @@ internal static class PartitionWorker
                 stopping);
         }
     }
+
+    // A console read blocks its thread, which must not be one of the pool's few.
+    private static Task<string?> ReadCommandAsync() =>
+        Task.Factory.StartNew(Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     // Prints in batches, so that reporting takes little CPU time from the moves.
     private static async Task PrintAsync(ChannelReader<string> lines)
