@@ -73,6 +73,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <inheritdoc/>
     public SharedServices? SharedServices => Session.SharedServices;
 
+    /// <inheritdoc/>
+    public int MaxReplySize => _options.MaxReplySize;
+
     /// <summary>Gets the number of guaranteed deletes that are still running in the background.</summary>
     public int PendingGuaranteedDeletes => _metrics.PendingDeletes;
 

@@ -26,6 +26,9 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>Gets how long a call waits for a connection. See <see cref="CoordinationOptions.OperationTimeout"/>.</summary>
     TimeSpan OperationTimeout => new CoordinationOptions().OperationTimeout;
 
+    /// <summary>Gets the size of the largest response that the client accepts. See <see cref="CoordinationOptions.MaxReplySize"/>.</summary>
+    int MaxReplySize => new CoordinationOptions().MaxReplySize;
+
     /// <summary>Gets the results of the latest connection attempts, or <see langword="null"/> while the client is connected.</summary>
     string? ConnectionProblem => null;
 

@@ -22,10 +22,18 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
+    private bool _isQuotaFull;
 
     public void Update(PartitionState state)
     {
         _state = state;
+        Wake();
+    }
+
+    /// <summary>Reports that a quota has refused a partition's lock. The assignment must not take the bytes that the locks need.</summary>
+    public void OnQuotaFull()
+    {
+        Volatile.Write(ref _isQuotaFull, true);
         Wake();
     }
 
@@ -44,14 +52,28 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     /// <summary>Returns the time after which the next step is due even if nothing changes.</summary>
     private async Task<TimeSpan> StepAsync(PartitionState state, CancellationToken stop)
     {
+        if (Interlocked.Exchange(ref _isQuotaFull, false))
+            MakeRoomForLocks(state.View);
         try
         {
-            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state.Set, stop) : AssignAsync(state.View, state.Set, stop));
+            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
         }
         catch (Exception e) when (RetryRules.IsTransient(e))
         {
             return RetryRules.RetryDelay;
         }
+    }
+
+    private void MakeRoomForLocks(PartitionGroupView view)
+    {
+        if (_refusedAt is null && view.Assignment is { Shares.Length: > 0 } stored)
+        {
+            _store.Reject(stored);
+            context.Logger.AssignmentRefused(group.Path, "a quota leaves no room for the partitions' locks. Delete data, or raise the quota");
+        }
+
+        // This also postpones the next probe for as long as locks are refused.
+        _refusedAt = context.Time.GetTimestamp();
     }
 
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
@@ -85,9 +107,11 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         ? Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0))
         : TimeSpan.Zero;
 
-    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionSet set, CancellationToken stop)
+    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)
     {
-        await member.AnnounceAsync(PartitionMember.Hashing, stop);
+        await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), stop);
+        if (state.View is { UsesHashing: true, Assignment.Shares.Length: > 0 })
+            await _store.ClearAsync(state.View, stop);
         if (_store.BreaksConnection)
             return Timeout.InfiniteTimeSpan;
 
@@ -96,7 +120,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
             return wait;
 
         _refusedAt = context.Time.GetTimestamp();
-        if (await _store.WouldAcceptAsync(set, stop))
+        if (await _store.WouldAcceptAsync(state, stop))
             _refusedAt = null;
         return TimeSpan.Zero;
     }

@@ -10,6 +10,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
     // A server closes the connection without a reply if a request exceeds its jute.maxbuffer.
     private const int LostRepliesAsEvidence = 3;
     private const int SmallestLimit = 1024;
+    private const int ReplyOverhead = 128;
 
     private ReadOnlyMemory<byte> _latest;
     private (int Version, int Count) _lostReplies;
@@ -39,21 +40,32 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
     }
 
     /// <summary>Checks whether the reason for a refusal is gone, without changing anything.</summary>
-    public async Task<bool> WouldAcceptAsync(PartitionSet own, CancellationToken cancellationToken)
+    public async Task<bool> WouldAcceptAsync(PartitionState state, CancellationToken cancellationToken)
     {
+        (PartitionGroupView view, PartitionSet own) = state;
         try
         {
             // Other sets are not stored while the group hashes, so the refused data is then the best estimate of the size.
-            ImmutableDictionary<string, string> members = await ReadMembersAsync(cancellationToken);
-            bool hasOtherSets = members.Values.Any(digest => digest != own.Digest && digest != PartitionMember.Hashing);
+            view = view with { Members = await ReadMembersAsync(cancellationToken) };
             PartitionAssignment alone = PartitionAssignment.None with { Shares = [new(Guid.Empty.ToString(), [own.Digest], own.Keys)] };
-            return await PassesAsync(hasOtherSets ? _latest : alone.ToBytes(), cancellationToken);
+            ReadOnlyMemory<byte> data = view.HasUnequalSets ? _latest : alone.ToBytes();
+            return FitsInReply(data) && await PassesAsync(data, cancellationToken);
         }
         catch (CoordinationException e) when (ReasonFor(e) is not null)
         {
             return false;
         }
     }
+
+    /// <summary>Remembers an assignment that was stored, but left no room for the locks.</summary>
+    public void Reject(PartitionAssignment assignment) => _latest = assignment.ToBytes();
+
+    /// <summary>Tries once to free the assignment's bytes.</summary>
+    public async Task ClearAsync(PartitionGroupView view, CancellationToken cancellationToken) =>
+        await client.BeginTransaction().Set(group.Path, default, view.Version).CommitAsync(cancellationToken);
+
+    // A reply that is too large closes the connection, and the watch would read it again and again.
+    private bool FitsInReply(ReadOnlyMemory<byte> data) => data.Length + ReplyOverhead <= Math.Max(client.MaxReplySize, SmallestLimit);
 
     private string? ReasonFor(CoordinationException failure) => failure switch
     {
@@ -63,7 +75,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
         { Code: ErrorCode.QuotaExceeded } => Invariant($"its {_latest.Length} bytes exceed a quota. Delete data, or raise the quota"),
         { Code: ErrorCode.NotReadOnly } => "the servers' memory is full. Delete data, or give them more memory",
         { Code: ErrorCode.BadArguments } =>
-            Invariant($"its {_latest.Length} bytes exceed a size limit. Use shorter names, or raise MaxRequestSize and jute.maxbuffer"),
+            Invariant($"its {_latest.Length} bytes exceed a size limit. Use shorter names, or raise MaxRequestSize, MaxReplySize and jute.maxbuffer"),
         _ => null,
     };
 
@@ -76,6 +88,8 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
         int lost = _lostReplies.Version == version ? _lostReplies.Count : 0;
         _lostReplies = default;
         _latest = data;
+        if (!FitsInReply(data))
+            throw new CoordinationException(ErrorCode.BadArguments, "The assignment exceeds MaxReplySize.", group.Path);
 
         // Lost replies count against the size only if a small write gets its reply between them.
         if (lost > 0)

@@ -12,7 +12,7 @@ internal static class PartitionAssignor
     public static PartitionAssignment Next(PartitionAssignment previous, IReadOnlyDictionary<string, string> members, PartitionSet own)
     {
         HashSet<string> listed = members.Values.ToHashSet(StringComparer.Ordinal);
-        PartitionAssignment known = listed.Contains(own.Digest) && !previous.Covers(own.Digest) ? Add(own, previous, members.Keys) : previous;
+        PartitionAssignment known = listed.Contains(own.Digest) && !previous.Covers(own.Digest) ? Add(own, previous) : previous;
         HashSet<string> uncovered = listed.Where(digest => !known.Covers(digest)).ToHashSet(StringComparer.Ordinal);
         Dictionary<string, int> loads = known.Shares
             .AggregateBy(static share => share.Owner, 0, static (sum, share) => sum + share.Partitions.Length, StringComparer.Ordinal)
@@ -35,17 +35,12 @@ internal static class PartitionAssignor
         return previous with { Shares = [.. next] };
     }
 
-    private static PartitionAssignment Add(PartitionSet set, PartitionAssignment previous, IEnumerable<string> members)
+    private static PartitionAssignment Add(PartitionSet set, PartitionAssignment previous)
     {
         IEnumerable<PartitionShare> split = previous.Shares.SelectMany(share => share.Partitions.GroupBy(set.Contains).Select(part =>
             new PartitionShare(share.Owner, part.Key ? [.. share.Sets.Append(set.Digest).Order(StringComparer.Ordinal)] : share.Sets, [.. part])));
-
-        // Without an assignment, the members may be running what the hash gave them. Starting from there moves the fewest partitions.
-        IEnumerable<PartitionShare> added = set.Keys
-            .Except(previous.Shares.SelectMany(static share => share.Partitions), StringComparer.Ordinal)
-            .GroupBy(partition => previous.Shares.Length == 0 ? RendezvousHash.OwnerOf(members, partition)! : "", StringComparer.Ordinal)
-            .Select(part => new PartitionShare(part.Key, [set.Digest], [.. part]));
-        return previous with { Shares = [.. split, .. added] };
+        string[] added = [.. set.Keys.Except(previous.Shares.SelectMany(static share => share.Partitions), StringComparer.Ordinal)];
+        return previous with { Shares = [.. split, new(Owner: "", [set.Digest], added)] };
     }
 
     /// <summary>Gives the candidates counts that differ by at most one, with the fewest moves.</summary>

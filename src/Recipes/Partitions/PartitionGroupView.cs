@@ -5,7 +5,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>The members of a partitioner and their stored assignment.</summary>
-/// <param name="Members">The digest of each member's set, or <see cref="PartitionMember.Hashing"/>, by member ID.</param>
+/// <param name="Members">The digest of each member's set, by member ID.</param>
 /// <param name="Assignment">Null if the znode has other data, which must not be overwritten.</param>
 /// <param name="Version">The version of the assignment's znode.</param>
 internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Members, PartitionAssignment? Assignment, int Version)
@@ -13,7 +13,11 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     public const string GroupName = "members";
 
     /// <summary>Whether the whole group ignores the stored assignment, and uses the rendezvous hash.</summary>
-    public bool UsesHashing => Assignment is null || Members.ContainsValue(PartitionMember.Hashing);
+    public bool UsesHashing => Assignment is null || Members.Values.Any(PartitionMember.IsHashing);
+
+    /// <summary>Whether members are known to list different partitions.</summary>
+    public bool HasUnequalSets => Members.Values
+        .Where(static digest => digest != PartitionMember.Unknown).DistinctBy(PartitionMember.AsHashing, StringComparer.Ordinal).Skip(1).Any();
 
     public static IObservable<PartitionGroupView> Observe(Group group) => group.Observe(() => new Builder(group.Path));
 

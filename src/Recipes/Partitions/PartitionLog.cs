@@ -29,4 +29,9 @@ internal static partial class PartitionLog
 
     [LoggerMessage(3417, LogLevel.Error, "The partitioned service at {Path} has stopped, and runs no partitions until the application restarts.")]
     public static partial void PartitionedServiceStopped(this ILogger logger, ZnodePath path, Exception exception);
+
+    [LoggerMessage(3418, LogLevel.Warning,
+        "The source of the partitions of {Path} has emitted no list in {Duration}, so this instance runs none. "
+        + "Use a source that gives each subscriber the current list, such as a BehaviorSubject.")]
+    public static partial void PartitionSourceSilent(this ILogger logger, ZnodePath path, TimeSpan duration);
 }

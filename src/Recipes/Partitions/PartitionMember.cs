@@ -9,11 +9,12 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class PartitionMember(RecipeContext context, Group group, string identity) : IAsyncDisposable
 {
-    /// <summary>Replaces the digest of a member that does not use the stored assignment. Before 0.8.0, no member did.</summary>
-    public static readonly string Hashing = new('-', PartitionSet.DigestLength);
+    /// <summary>The digest of a member that hashes and does not publish its set, like every member before 0.8.0.</summary>
+    public static readonly string Unknown = new('-', PartitionSet.DigestLength);
 
     private IPersistentNode? _node;
     private string? _announced;
+    private bool _isWriteDenied;
 
     public string Id { get; } = Guid.NewGuid().ToString();
 
@@ -23,11 +24,19 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
 
     public static string DigestIn(ReadOnlySpan<byte> data) => data.StartsWith(Marker) && data.Length >= Marker.Length + PartitionSet.DigestLength
         ? Encoding.ASCII.GetString(data.Slice(Marker.Length, PartitionSet.DigestLength))
-        : Hashing;
+        : Unknown;
+
+    /// <summary>Marks a digest, so that the group hashes. The rest of it still tells sets apart.</summary>
+    public static string AsHashing(string digest) => $"-{digest[1..]}";
+
+    public static bool IsHashing(string digest) => digest.StartsWith('-');
 
     /// <summary>Publishes a digest. The first call joins the group in the background.</summary>
     public async Task AnnounceAsync(string digest, CancellationToken cancellationToken)
     {
+        // A replaced znode is absent for a moment, which moves hashed partitions. Do not repeat that for every new set.
+        if (_isWriteDenied && IsHashing(digest))
+            digest = Unknown;
         if (digest == _announced)
             return;
 
@@ -35,9 +44,21 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
         _announced = null;
         byte[] data = [.. Marker, .. Encoding.UTF8.GetBytes($"{digest} {identity}")];
         if (_node is null)
+        {
             _node = group.Join(Id, data);
+        }
         else if (!await TrySetAsync(_node, data, cancellationToken))
+        {
+            if (!_isWriteDenied)
+            {
+                _isWriteDenied = true;
+                await AnnounceAsync(digest, cancellationToken);
+                return;
+            }
+
             await ReplaceAsync(data, cancellationToken);
+        }
+
         _announced = digest;
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Coordination.Recipes;
 
-/// <summary>Decides which partitions one member runs. It runs only what it lists, and nothing while it is not in the group.</summary>
+/// <summary>Decides which partitions one member runs. It runs only what it lists.</summary>
 /// <param name="self">The ID of the member.</param>
 internal sealed class PartitionOwnership(string self)
 {
@@ -18,12 +18,12 @@ internal sealed class PartitionOwnership(string self)
 
     private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set)
     {
-        if (!view.Members.ContainsKey(self))
-            return [];
-
         // A group that stops hashing continues its work until the first assignment is stored.
         if (!view.UsesHashing)
             return view.Assignment is { Shares.Length: > 0 } assignment ? assignment.PartitionsOf(self) : _owned;
+
+        if (!view.Members.ContainsKey(self))
+            return [];
 
         if (_ranking is null || _ranking.Partitions != set.Keys)
             _ranking = new(self, set.Keys);

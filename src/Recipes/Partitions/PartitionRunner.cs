@@ -5,7 +5,7 @@ namespace Coordination.Recipes;
 
 /// <summary>Runs the application's work under a partition's lock, and restarts it while the partition is assigned to this member.</summary>
 internal sealed class PartitionRunner(
-    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work)
+    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work, Action quotaFull)
 {
     private readonly LockOptions _lockOptions = new LockOptions { Identity = options.Identity, Policy = options.Policy }.AsPart();
     private readonly Backoff _restart = new(options.RestartDelay, options.MaxRestartDelay);
@@ -76,11 +76,24 @@ internal sealed class PartitionRunner(
         using BackgroundLoop loop = context.Loop($"Acquiring a partition of {path}");
         try
         {
-            return (LockHandle)await loop.RetryAsync(() => guard.AcquireAsync(cancellationToken: cancellationToken).AsTask(), cancellationToken);
+            return await loop.RetryAsync(() => AcquireAsync(guard, cancellationToken), cancellationToken);
         }
         catch (ObjectDisposedException)
         {
             return null;
+        }
+    }
+
+    private async Task<LockHandle> AcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (LockHandle)await guard.AcquireAsync(cancellationToken: cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
+        {
+            quotaFull();
+            throw;
         }
     }
 }

@@ -8,6 +8,7 @@ namespace Coordination.Recipes;
 internal sealed class PartitionSource(RecipeContext context, ZnodePath path, IObservable<IEnumerable<string>> source)
 {
     private static readonly Backoff Resubscription = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
+    private static readonly TimeSpan FirstValueLimit = TimeSpan.FromSeconds(30);
 
     // The subscription gets its own task, because the application's code can block in it.
     public IObservable<PartitionSet> Sets => Observable
@@ -22,10 +23,18 @@ internal sealed class PartitionSource(RecipeContext context, ZnodePath path, IOb
     private static PartitionSet ToSet(IEnumerable<string>? names) =>
         new(names ?? throw new InvalidOperationException("The source emitted null instead of a list of partitions."));
 
+    private void ReportSilence(HealthProblem problem)
+    {
+        if (problem.Report($"This instance runs no partitions of {path}, because their source has not emitted a list."))
+            context.Logger.PartitionSourceSilent(path, FirstValueLimit);
+    }
+
     private async Task ReadAsync(IObserver<PartitionSet> observer, CancellationToken stop)
     {
         using var loop = new BackgroundLoop(
             context.Client, context.Time, $"Listing the partitions of {path}", error => context.Logger.PartitionSourceFailed(path, error));
+        using var silence = new HealthProblem(context.Client);
+        using ITimer timer = context.Time.CreateTimer(_ => ReportSilence(silence), state: null, FirstValueLimit, Timeout.InfiniteTimeSpan);
         bool hasValue = false;
         TimeSpan delay = TimeSpan.Zero;
         while (true)
@@ -51,6 +60,7 @@ internal sealed class PartitionSource(RecipeContext context, ZnodePath path, IOb
         void Publish(PartitionSet set)
         {
             hasValue = true;
+            silence.Dispose();
             loop.Succeeded();
             observer.OnNext(set);
         }

@@ -9,15 +9,19 @@ namespace Coordination.Recipes;
 /// Runs a partitioner for the lifetime of a host. It starts after all hosted services (such as a database migration) have started, and stops
 /// before any of them stops.
 /// </summary>
-internal sealed class PartitionedServiceHost<TService>(RecipeContext context, ZnodePath path, IPartitioner partitioner, IServiceProvider services)
-    : IHostedLifecycleService, IDisposable
+internal sealed class PartitionedServiceHost<TService>(RecipeContext context, ZnodePath path, Partitioner partitioner, IServiceProvider services)
+    : IHostedLifecycleService, IAsyncDisposable, IDisposable
     where TService : class, IPartitionedService
 {
+    // How long disposal waits for the work, when no host shutdown timeout applies.
+    private readonly TimeSpan _finalStopTimeout = partitioner.GracePeriod + TimeSpan.FromSeconds(5);
+
     // Stop on ApplicationStopping, so that the grace periods of all services run at the same time.
     private readonly CancellationTokenSource _stop =
         CancellationTokenSource.CreateLinkedTokenSource(services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
 
     private Task _running = Task.CompletedTask;
+    private bool _isLate;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -35,13 +39,25 @@ internal sealed class PartitionedServiceHost<TService>(RecipeContext context, Zn
         context.Cleanups.BeginShutdown();
         await _stop.CancelAsync();
         await _running.WaitAsync(cancellationToken).ConfigureAwait(RetryRules.NoThrow);
-        if (!_running.IsCompleted)
+        _isLate = !_running.IsCompleted;
+        if (_isLate)
             context.Logger.PartitionedServiceLate(path);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    // A host can be disposed without being stopped. Its client closes next, which releases the locks.
+    public async ValueTask DisposeAsync()
+    {
+        if (_isLate)
+            return;
+
+        await LeaveContext.Now();
+        using var timeout = new CancellationTokenSource(_finalStopTimeout, context.Time);
+        await StoppingAsync(timeout.Token);
+    }
 
     public void Dispose() => _ = _stop.CancelAsync();
 
@@ -53,7 +69,7 @@ internal sealed class PartitionedServiceHost<TService>(RecipeContext context, Zn
         }
         catch (ObjectDisposedException) when (_stop.IsCancellationRequested)
         {
-            // The host was disposed without being stopped.
+            // The container was disposed synchronously.
         }
         catch (Exception e)
         {

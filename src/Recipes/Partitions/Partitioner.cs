@@ -24,26 +24,27 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
     {
     }
 
+    public TimeSpan GracePeriod => options.GracePeriod;
+
     public async Task RunAsync(Func<Partition, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
         await LeaveContext.Now();
         var member = new PartitionMember(context, _group, options.Identity ?? RecipeContext.DefaultIdentity);
         var ownership = new PartitionOwnership(member.Id);
-        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work).RunAsync);
         var keeper = new AssignmentKeeper(context, _group, member);
+        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, keeper.OnQuotaFull).RunAsync);
+        using var hashing = new HashingReport(context, _group.Path);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task keeping = keeper.RunAsync(stop.Token);
         try
         {
             await context.StandByUnderBuildToolAsync(cancellationToken);
-            PartitionGroupView? previous = null;
             await foreach (PartitionState state in States().ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
                 keeper.Update(state);
                 workers.RunOnly(ownership.Update(state.View, state.Set));
-                LogMode(previous, state.View);
-                previous = state.View;
+                hashing.Update(state.View);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -78,14 +79,4 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
     private IObservable<PartitionState> States() => context.KeepWatching(_group.Path, PartitionGroupView.Observe(_group))
         .Concat(Observable.Throw<PartitionGroupView>(new ObjectDisposedException(nameof(ICoordinationClient))))
         .CombineLatest(new PartitionSource(context, path, source).Sets, static (view, set) => new PartitionState(view, set));
-
-    private void LogMode(PartitionGroupView? previous, PartitionGroupView view)
-    {
-        if (view.Assignment is null && previous is not { Assignment: null })
-            context.Logger.AssignmentRefused(_group.Path, "that znode has data that this version cannot read. Clear it, or upgrade this instance");
-        else if (view.UsesHashing && previous is not { UsesHashing: true })
-            context.Logger.PartitionHashingBegan(path);
-        else if (!view.UsesHashing && previous is { UsesHashing: true })
-            context.Logger.PartitionHashingEnded(path);
-    }
 }

@@ -13,6 +13,7 @@ public sealed class PartitionFallbackTests
 
     [Theory]
     [InlineData("exceed a size limit")]
+    [InlineData("MaxReplySize")]
     [InlineData("exceed a quota")]
     [InlineData("closes the connection")]
     public async Task All_partitions_run_with_a_warning_if_the_assignment_is_too_large(string reason)
@@ -26,8 +27,11 @@ public sealed class PartitionFallbackTests
                 options.MaxRequestSize = reason == "closes the connection" ? 4096 : 65536;
             },
         });
-        await using CoordinationClient client =
-            FrozenTime.CreateClient(server.ConnectionString, options => options.MaxRequestSize = reason == "exceed a size limit" ? 4096 : 65536);
+        await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString, options =>
+        {
+            options.MaxRequestSize = reason == "exceed a size limit" ? 4096 : 65536;
+            options.MaxReplySize = reason == "MaxReplySize" ? 4096 : 65536;
+        });
         if (reason == "exceed a quota")
         {
             await client.CreateOrSetAsync(PartitionInstances.Members, "");
@@ -41,6 +45,22 @@ public sealed class PartitionFallbackTests
         await group.UntilCountsAsync(Names.Length);
         Assert.Contains(reason, Assert.Single(group.Log.Problems()), StringComparison.Ordinal);
         Assert.Empty(group.Interrupted);
+    }
+
+    [Fact]
+    public async Task The_assignment_is_cleared_if_it_leaves_no_room_for_the_locks()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        client.Before = (operation, path, _) =>
+            operation == "create" && path.IsAtOrBelow("/work/partitions") && fixture.Tree.Find(PartitionInstances.Members) is { Data.IsEmpty: false }
+                ? throw new CoordinationException(ErrorCode.QuotaExceeded, "Full.")
+                : Task.CompletedTask;
+        await using PartitionInstances group = new();
+        group.Start(client, Names);
+
+        await group.UntilCountsAsync(Names.Length);
+        Assert.Equal(1, group.CountOf(3411));
     }
 
     [Theory]

@@ -136,6 +136,7 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
         source.OnNext(Names(3));
 
         await group.UntilCountsAsync(3);
+        Assert.Empty(group.Interrupted);
     }
 
     [Fact]

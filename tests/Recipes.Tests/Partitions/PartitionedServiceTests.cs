@@ -67,6 +67,53 @@ public sealed class PartitionedServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_host_that_is_disposed_without_a_stop_keeps_the_lock_until_the_work_returns()
+    {
+        await StartAsync(Observable.Return<string[]>(["a"]), static options => options.GracePeriod = Grace);
+        Worker run = await NextRunAsync();
+
+        Task disposed = ((IAsyncDisposable)_host!).DisposeAsync().AsTask();
+        await RecipeFixture.UntilCancelledAsync(run.Partition.EndRequestedToken);
+        Assert.True(await run.Partition.Hold.ConfirmAsync());
+        run.Fails.SetResult(false);
+        await disposed.WaitAsync(Hang.Limit);
+    }
+
+    [Theory]
+    [InlineData(29, HealthStatus.Healthy)]
+    [InlineData(30, HealthStatus.Degraded)]
+    public async Task A_source_without_a_first_value_degrades_health_until_it_has_one(int seconds, HealthStatus expected)
+    {
+        using var source = new ReplaySubject<string[]>();
+        await StartAsync(source);
+        await Client.ConnectAsync();
+        await _time.WaitForTimerAsync(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeSpan.FromSeconds(seconds));
+        Assert.Equal(expected, await HealthAsync());
+
+        source.OnNext(["a"]);
+        await NextRunAsync();
+        _time.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(HealthStatus.Healthy, await HealthAsync());
+    }
+
+    [Fact]
+    public async Task Different_lists_degrade_health_only_while_the_group_hashes()
+    {
+        await StartAsync(Observable.Return<string[]>(["a"]));
+        await using PartitionInstances others = new();
+        BehaviorSubject<string[]> other = others.Start(Client, ["b"]);
+        await others.UntilCountsAsync(1);
+        await NextRunAsync();
+        Assert.Equal(HealthStatus.Healthy, await HealthAsync());
+
+        await using IPersistentNode released = Client.CreateGroup(PartitionInstances.Members).Join();
+        await RecipeFixture.UntilAsync(async () => await HealthAsync() == HealthStatus.Degraded, "the difference is reported");
+        other.OnNext(["a"]);
+        await RecipeFixture.UntilAsync(async () => await HealthAsync() == HealthStatus.Healthy, "the report is cleared");
+    }
+
+    [Fact]
     public async Task A_lost_lock_has_no_grace_period()
     {
         await StartAsync(Observable.Return<string[]>(["a"]), static options => options.GracePeriod = Grace);
