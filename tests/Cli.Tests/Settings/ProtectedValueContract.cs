@@ -9,6 +9,7 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
 {
     private const string Section = "set Secrets:Db hunter1; protect Secrets";
     private const string Tenant = """import {"Tenants":[{"Key":"hunter1"}]}""";
+    private const string Named = """import {"T":[{"Name":"a","Plan":1,"Key":"hunter1"}]}; protect T/0/Key""";
     private const string Insertion = """import {"Tenants":[{"Key":"new"},{"Key":"hunter1"}]}""";
 
     private static readonly Acl[] Shared = [.. Acl.Creator, new(Permissions.Read, "ip", "127.0.0.1")];
@@ -31,6 +32,9 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         ($"{Section}; set Routes:a/b 1; protect :extra-keys; rm Routes:a/b; set Secrets:prod/db hunter2", null),
         ($"{Tenant}; protect Tenants/0/Key; {Insertion}", "another element"),
         ($"{Insertion}; protect Tenants/1; {Tenant}", "another element"),
+        ($$"""{{Named}}; import {"T":[{"Name":"b","Plan":1,"Key":"new"},{"Name":"a","Plan":1,"Key":"hunter2"}]}""", "another element"),
+        ($$"""{{Named}}; import {"T":[{"Name":"a","Plan":2,"Key":"hunter2"},{"Name":"b","Plan":1,"Key":"new"}]}""", null),
+        ("""import {"T":[{"On":true,"Key":"hunter1"}]}; protect T/0; import {"T":[{"On":false,"Key":"hunter1"},{"On":true}]}""", null),
         ($"{Tenant}; protect Tenants; {Insertion}", null),
         ($$"""{{Tenant}}; protect Tenants/0/Key; {{Tenant}}; import {"Tenants":[{"Key":"hunter2"},{"Key":"new"}]}""", null),
     ];
@@ -137,6 +141,20 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
 
         Assert.Equal(!inherits, result.Error.Contains("can read 'Secrets:Db:User'", StringComparison.Ordinal));
         Assert.Equal(!inherits && !isRootOpen, (await root.RunAsync("set Secrets:Db:Password hunter1")).IsRefused);
+        Assert.Empty(await root.FindLeaksAsync());
+    }
+
+    [Fact]
+    public async Task A_kept_ACL_does_not_bring_back_a_reader_that_its_section_has_lost()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
+        await PlayAsync(root, "set Db:Host db; set Db:Password old");
+        await root.Ann.SetAclAsync("/config/Db/Password", Shared);
+        await PlayAsync(root, "rm Db:Password");
+        await root.Writer.PurgeHistoryAsync();
+
+        await PlayAsync(root, "protect Db; set Db:Password hunter1");
+
         Assert.Empty(await root.FindLeaksAsync());
     }
 

@@ -70,7 +70,22 @@ internal sealed class AclLookup(AclTree tree, KeptAcls kept, ConfigurationPlan p
     {
         IReadOnlyList<Acl>? restored = plan.Contents.GetValueOrDefault(path)?.Acl;
         IReadOnlyList<Acl>? last = await kept.FindAsync(kept.KeyOf(path), cancellationToken);
-        return last is null || (restored is not null && Exposes(last, restored)) ? restored : last;
+        if (last is null)
+            return restored;
+        if (restored is null)
+            return await NarrowToSectionAsync(last, path.Parent, cancellationToken);
+        return Exposes(last, restored) ? restored : last;
+    }
+
+    /// <summary>Drops the additional readers of a kept ACL if its section is now stricter. A recursive change of the section misses that ACL.</summary>
+    private async Task<IReadOnlyList<Acl>> NarrowToSectionAsync(IReadOnlyList<Acl> acl, ZnodePath parent, CancellationToken cancellationToken)
+    {
+        EffectiveAcl section = await tree.GetEffectiveAsync(parent, cancellationToken);
+        bool isStricter = Exposes(acl, section.Entries) && !Exposes(section.Entries, acl);
+        if (!isStricter || plan.Before.Root.IsAtOrBelow(section.Owner))
+            return acl;
+
+        return [.. acl.Where(entry => !Exposes([entry], section.Entries))];
     }
 
     private async Task<IReadOnlyList<Acl>?> ForChildAsync(ZnodePath parent, CancellationToken cancellationToken)

@@ -30,7 +30,8 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
 
         // The history stores all extra keys together, so a removed one keeps their readers there.
         IEnumerable<string> cleared = plan.Changes.Where(static change => string.IsNullOrEmpty(change.NewValue)).Select(static change => change.Key);
-        List<Exposure> removed = (await FindAsync(plan.Before.Snapshot, cleared, cancellationToken)).FindAll(static exposure => exposure.IsExtraKey);
+        List<Exposure> removed = (await FindAsync(plan.Before.Snapshot, cleared, cancellationToken))
+            .FindAll(static exposure => exposure.IsExtraKey && !exposure.IsUncertain);
         return removed.Count == 0
             ? Describe(written)
             : Describe(written).Append($"The old value of {NamesOf(removed)} was stored outside the ACL of its section. Purge the history.");
@@ -43,8 +44,8 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
 
     private static IEnumerable<string> Describe(IEnumerable<Exposure> exposures) =>
         from exposure in exposures
-        group exposure by (exposure.Section, exposure.Remedy) into same
-        select $"Clients that may not read {same.Key.Section} can read {NamesOf([.. same])}. {same.Key.Remedy}";
+        group exposure by (exposure.Section, exposure.Condition, exposure.Remedy) into same
+        select $"Clients that may not read {same.Key.Section} can read {NamesOf([.. same])}{same.Key.Condition}. {same.Key.Remedy}";
 
     private static string NamesOf(List<Exposure> exposures) => string.Join(", ", exposures.Take(ListedKeys).Select(static exposure => exposure.Name))
         + (exposures.Count > ListedKeys ? Invariant($" and {exposures.Count - ListedKeys} more") : "");
@@ -60,7 +61,7 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
         ConfigurationSnapshot before = plan.Before.Snapshot;
         bool wasThere = !string.IsNullOrEmpty(before.Values.GetValueOrDefault(exposure.Key)) && before.GetPaths(exposure.Key)[^1] == exposure.Holder;
         bool isRestored = plan.Contents.GetValueOrDefault(exposure.Holder)?.Acl is not null;
-        return !wasThere && !isRestored && !exposure.IsOverridden;
+        return !wasThere && !isRestored && !exposure.IsOverridden && !exposure.IsUncertain;
     }
 
     private async Task<List<Exposure>> FindAsync(ConfigurationSnapshot snapshot, IEnumerable<string> keys, CancellationToken cancellationToken)
@@ -85,6 +86,7 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
     {
         ZnodePath root = plan.Before.Root;
         bool isOverridden = false;
+        Exposure? uncertain = null;
         foreach (ZnodePath section in await GetSectionsAsync(key, cancellationToken))
         {
             // Another client has just deleted the section, so its readers are unknown.
@@ -98,11 +100,19 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
             bool applies = !isOverridden || await AclLookup.ExposesAsync(tree, root, section, cancellationToken);
             if (applies && await AclLookup.ExposesAsync(tree, holder, section, cancellationToken))
                 return new(key, holder, section, isOverridden && holder.IsAtOrBelow(section));
+            if (await NeedsUnconfirmedInheritanceAsync(holder, acl, cancellationToken))
+                uncertain ??= new(key, holder, section, IsOverridden: false, IsUncertain: true);
             isOverridden |= !acl.ToHashSet().SetEquals(await tree.GetStoredAsync(root, cancellationToken) ?? Acl.Open);
         }
 
-        return null;
+        return uncertain;
     }
+
+    /// <summary>By default, a server neither passes ACLs on nor reports whether it does.</summary>
+    private async Task<bool> NeedsUnconfirmedInheritanceAsync(ZnodePath holder, IReadOnlyList<Acl> section, CancellationToken cancellationToken) =>
+        AclTree.IsOpen(await tree.GetStoredAsync(holder, cancellationToken) ?? Acl.Open)
+        && AclLookup.Exposes(await tree.GetStoredAsync(plan.Before.Root, cancellationToken) ?? Acl.Open, section)
+        && !await tree.ServersInheritAsync(cancellationToken);
 
     /// <summary>Returns the znodes with the ACLs of a key and its sections, nearest first.</summary>
     private async Task<List<ZnodePath>> GetSectionsAsync(string key, CancellationToken cancellationToken)
@@ -121,8 +131,11 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
 
     /// <param name="Holder">The znode with the value.</param>
     /// <param name="IsOverridden">Whether an ACL inside the section, other than a copy of the root's, chose the additional readers.</param>
-    private sealed record Exposure(string Key, ZnodePath Holder, ZnodePath Section, bool IsOverridden)
+    /// <param name="IsUncertain">Whether the value is safe if the servers pass ACLs on, which they do not report.</param>
+    private sealed record Exposure(string Key, ZnodePath Holder, ZnodePath Section, bool IsOverridden, bool IsUncertain = false)
     {
+        public string Condition => IsUncertain ? ", unless the servers have coordination.inheritAcls=true (allow mntr to confirm that)" : "";
+
         public string Name => $"'{InstanceReport.Clean(Key)}'";
 
         public bool IsExtraKey => Holder.Name == ConfigurationKeys.ExtraKeysName;
