@@ -107,9 +107,7 @@ run_in_swedish() {
 run_on_runtime() {
     local project status=0
     for project in tests/{Client,Recipes,Integrations,Slow/Frameworks}.Tests; do
-        dotnet build "$project" &&
-            timeout --kill-after=30 "$time_limit" eng/run-on-runtime.sh "$1" "$project/bin/Debug/net10.0/Coordination.${project##*/}.dll" \
-                --no-progress --report-xunit-trx --report-xunit-trx-filename "$1-${project##*/}.trx" --results-directory "$results" || status=1
+        dotnet build "$project" && run_built_on_runtime "$1" "$project" || status=1
     done
     return "$status"
 }

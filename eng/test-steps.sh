@@ -26,6 +26,12 @@ run_tests() {
     timeout --kill-after=30 "$time_limit" dotnet test --report-xunit-trx --results-directory "$results" "$@"
 }
 
+# run_built_on_runtime VERSION PROJECT ARGUMENT...: runs a built test project on that version of .NET and of Microsoft.Extensions.
+run_built_on_runtime() {
+    timeout --kill-after=30 "$time_limit" eng/run-on-runtime.sh "$1" "$2/bin/Debug/net10.0/Coordination.${2##*/}.dll" \
+        --no-progress --report-xunit-trx --report-xunit-trx-filename "$1-${2##*/}.trx" --results-directory "$results" "${@:3}"
+}
+
 # run_category CATEGORY ARGUMENT...: runs the slow tests of one category. It skips projects without such tests.
 run_category() {
     local category=$1 project module modules=
