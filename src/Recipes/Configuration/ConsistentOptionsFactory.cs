@@ -30,12 +30,16 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
 {
     public object Inner { get; protected init; } = new OptionsFactory<TOptions>(guards.Internals.WithStandardFactories(setups), postConfigures, validations);
 
-    public object ForStartup =>
+    public virtual object ForStartup =>
         Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([new AllSteps(guards, setups, postConfigures)], [], validations) : Inner;
 
     public IEnumerable<string> FixedMessages => validations.OfType<ValidateOptions<TOptions>>().Select(static rule => rule.FailureMessage);
 
     public bool HasAsyncValidators => validations.Any(DotNetInternals.IsAsyncValidator);
+
+    protected bool HasOwnIOptions => guards.Internals.CachedValueOf(typeof(TOptions)) is null;
+
+    protected int AsyncValidatorCount => validations.Count(DotNetInternals.IsAsyncValidator);
 
     public bool ValidatesAnnotations(string name) => guards.Internals.ValidatesAnnotations(typeof(TOptions), name, validations);
 
@@ -69,8 +73,15 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
 
         public void Configure(string? name, TOptions options)
         {
-            using var scope = new SnapshotScope(guards.Of(typeof(TOptions), name ?? Options.DefaultName).EarlierValuesInUse);
+            OptionsGuard guard = guards.Of(typeof(TOptions), name ?? Options.DefaultName);
+            using var scope = new SnapshotScope(guard.EarlierValuesInUse) { Reads = new() };
             new Filler(options, first, last).Create(name!);
+            if (!guard.IsLive)
+                return;
+
+            // .NET 11 goes on to fill the monitor's cache and IOptions, if they are empty.
+            LiveOptions.RecordOrigin(options, guard, new(scope.Pinned, scope.Reads, Options: null, Error: null));
+            Array.Find(guards.Frozen, frozen => frozen.Guard == guard)?.BeforeStartupFills();
         }
     }
 

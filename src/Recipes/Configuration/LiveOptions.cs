@@ -34,6 +34,15 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
 
     public Dictionary<string, LiveOptions> Instances { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>
+    /// .NET 11 does not start if options have both an asynchronous validator and the application's own <c>IOptions</c>. The validator that
+    /// <c>AddLiveOptions</c> adds must not cause that. With any factory but the standard one, .NET validates synchronously.
+    /// </summary>
+    public override object ForStartup => Instances.ContainsKey(Options.DefaultName) && OnlyAnnotationsAreAsync && HasOwnIOptions ? this : base.ForStartup;
+
+    /// <summary>Each instance has one validator for its annotations. Any further one is the application's, and must not be skipped.</summary>
+    private bool OnlyAnnotationsAreAsync => AsyncValidatorCount == Instances.Keys.Count(ValidatesAnnotations);
+
     public static void AddTo(IServiceCollection services)
     {
         if (Last(typeof(LiveOptionsFactory<TOptions>)) is not null)
@@ -72,6 +81,8 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
     /// <summary>Finds the run that created a live options object. Returns null for any other object.</summary>
     public static OptionsAttempt? RunOf(object? options) => OriginOf(options)?.Run;
 
+    public static void RecordOrigin(object options, OptionsGuard owner, OptionsAttempt? run) => Origins.AddOrUpdate(options, new(owner, run));
+
     public object Get()
     {
         lock (_gate)
@@ -82,7 +93,7 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
             // Get the change tokens before binding, so that a change during binding causes the options to be bound again.
             _tokens = [.. currentTokens];
             object valid = guard.Resolve(setup, OptionsAttempt.Run(setup, name), _valid);
-            Origins.AddOrUpdate(valid, new(guard, guard.Successes.FirstOrDefault()));
+            RecordOrigin(valid, guard, guard.Successes.FirstOrDefault());
             _valid = valid;
             return valid;
         }

@@ -11,7 +11,8 @@ namespace Coordination.Recipes;
 /// <see cref="IConfigurationSection"/> in the older one already shows the new values.
 /// </summary>
 /// <remarks>
-/// A value that cannot be inspected counts as changed. A subscriber may therefore receive a duplicate, but never misses a change.
+/// A value that cannot be inspected counts as changed, so a subscriber may receive a duplicate. Lazy values and tasks are never read.
+/// For live options, the stored keys that the setup code read are compared in their place.
 /// </remarks>
 internal sealed class OptionsState
 {
@@ -25,6 +26,7 @@ internal sealed class OptionsState
     private readonly Dictionary<object, int> _visited = new(ReferenceEqualityComparer.Instance);
     private readonly Type? _onlyKnownType;
     private bool _isIncomplete;
+    private bool _hasDeferredValue;
 
     /// <summary>Copies the values of an options object.</summary>
     /// <param name="onlyKnownType">With Native AOT, the only type whose properties are available to reflection; otherwise null.</param>
@@ -32,6 +34,8 @@ internal sealed class OptionsState
     {
         _onlyKnownType = onlyKnownType;
         Add(() => options, depth: 0);
+        if (_hasDeferredValue && LiveOptions.RunOf(options) is { } run)
+            _parts.AddRange(StoredKeysOf(run));
         _visited.Clear();
     }
 
@@ -58,6 +62,12 @@ internal sealed class OptionsState
         && type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object)
         && declaring != typeof(ValueType) && !equals.IsDefined(typeof(CompilerGeneratedAttribute));
 
+    private static IEnumerable<object> StoredKeysOf(OptionsAttempt run) =>
+        from key in run.Reads.Paths.Order(StringComparer.OrdinalIgnoreCase)
+        from stored in run.Values.Values
+        where stored.Keys.ContainsKey(key)
+        select (object)(key, stored.Keys[key]);
+
     private void Add(Func<object?> read, int depth)
     {
         _isIncomplete |= depth == MaxDepth || _parts.Count >= MaxParts;
@@ -80,6 +90,11 @@ internal sealed class OptionsState
         if (value is Uri uri)
         {
             _parts.Add(uri.OriginalString);
+        }
+        else if (DeferredValues.IsDeferred(value?.GetType()))
+        {
+            _hasDeferredValue = true;
+            _parts.Add(typeof(DeferredValues));
         }
         else if (value is null or IConvertible || HasOwnEquality(value.GetType()))
         {
@@ -113,6 +128,10 @@ internal sealed class OptionsState
                 break;
             case var _ when _onlyKnownType is not null && value.GetType() != _onlyKnownType:
                 _parts.Add(value);
+                break;
+            case var _ when _onlyKnownType is null && DeferredValues.AreHeldBy(value.GetType()):
+                // Any getter of this object could read its deferred value.
+                AddItems(FieldComparison.FieldsOf(value.GetType()).Select(field => field.GetValue(value)), depth);
                 break;
             default:
                 AddMembers(value, depth);

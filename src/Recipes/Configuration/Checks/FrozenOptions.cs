@@ -3,9 +3,13 @@ using Microsoft.Extensions.Configuration;
 namespace Coordination.Recipes;
 
 /// <summary>Finds the accepted changes to live options that <c>IOptions</c> misses, because it keeps the first object that it returned.</summary>
-/// <param name="returned">Gets that object, or null if the application has not read it.</param>
+/// <param name="returned">Gets that object, or null if there is none yet.</param>
 internal sealed class FrozenOptions(LiveOptions live, Func<object?> returned)
 {
+    private volatile bool _isFilledByStartup;
+
+    public OptionsGuard Guard => live.Guard;
+
     public static IEnumerable<FrozenOptions> Of(IEnumerable<LiveOptions> all, DotNetInternals internals) =>
         from options in all
         where options.Name.Length == 0
@@ -13,11 +17,18 @@ internal sealed class FrozenOptions(LiveOptions live, Func<object?> returned)
         where cached is not null
         select new FrozenOptions(options, cached);
 
+    /// <summary>An object that startup validation puts into <c>IOptions</c> is no evidence that the application reads it.</summary>
+    public void BeforeStartupFills()
+    {
+        if (returned() is null)
+            _isFilledByStartup = true;
+    }
+
     public IEnumerable<ConfigurationWarning> Warnings(SnapshotProvider provider, IConfiguration configuration)
     {
         object? frozen = returned();
         object? current = live.Valid;
-        if (LiveOptions.RunOf(frozen) is not { } first || LiveOptions.RunOf(current) is not { } last)
+        if (_isFilledByStartup || LiveOptions.RunOf(frozen) is not { } first || LiveOptions.RunOf(current) is not { } last)
             return [];
 
         string[] missed =

@@ -38,6 +38,9 @@ internal sealed class NestedAnnotations
     /// <summary>Skips a computed property, which can produce new objects without end.</summary>
     private static object? StoredValueOf(PropertyInfo property, object owner)
     {
+        if (DeferredValues.AreUnwrappedBy(property))
+            return null;
+
         object? value = BindableType.ValueOf(property, owner);
         return property.CanWrite || ReferenceEquals(value, BindableType.ValueOf(property, owner)) ? value : null;
     }

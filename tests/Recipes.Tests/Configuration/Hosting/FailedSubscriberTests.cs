@@ -12,11 +12,14 @@ namespace Coordination.Recipes.Tests;
 public sealed class FailedSubscriberTests : HostFixture
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Subscribers_that_threw_cause_one_warning_and_fail_no_rollout(bool observesMonitor)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Subscribers_that_threw_cause_one_warning_and_fail_no_rollout(bool observesMonitor, bool isStarted)
     {
         using IHost host = await BuildWithPricesAsync();
+        if (isStarted)
+            await host.StartAsync();
         using IDisposable first = Subscribe(name: null), second = Subscribe(name: null), named = Subscribe("named");
 
         await WriteAsync("/config/Prices/Vat", "13");

@@ -11,11 +11,13 @@ namespace Coordination.Recipes.Tests;
 /// <summary><c>IOptions</c> keeps its first value, so a rollout must say when the application has read live options through it.</summary>
 public sealed class FrozenOptionsTests : HostFixture
 {
+    private static bool StartFillsIOptions => typeof(IOptions<>).Assembly.GetName().Version!.Major >= 11;
+
     [Fact]
     public async Task The_status_names_the_keys_that_IOptions_has_missed_until_they_are_rolled_back()
     {
         const string First = """{"Mail": {"Batch": 10, "Hosts": ["a", "b"]}}""";
-        using IHost host = await StartAsync(First);
+        using IHost host = await StartAsync(First, beforeStart: ReadWhileDetectable);
         Assert.Equal(10, Frozen(host).Batch);
 
         ConfigurationInstance instance = await ChangeAsync("""{"Mail": {"Batch": 50, "Hosts": ["a"], "Password": "hunter2"}}""");
@@ -34,7 +36,7 @@ public sealed class FrozenOptionsTests : HostFixture
     [InlineData("""{"mail": {"batch": "010", "Password": "local", "Retries": 3}}""", RolloutState.Applied)]
     public async Task A_change_that_leaves_the_live_values_as_they_are_does_not_warn(string change, RolloutState state)
     {
-        using IHost host = await StartAsync("""{"Mail": {"Batch": 10}}""");
+        using IHost host = await StartAsync("""{"Mail": {"Batch": 10}}""", beforeStart: ReadWhileDetectable);
         Assert.Equal((10, 0), (Frozen(host).Batch, host.Services.GetRequiredService<IOptions<Plain>>().Value.Size));
 
         ConfigurationInstance instance = await ChangeAsync(change);
@@ -53,7 +55,7 @@ public sealed class FrozenOptionsTests : HostFixture
         Assert.Equal((10, 10), (Current<Mail>(host).Batch, request.ServiceProvider.GetRequiredService<IOptionsSnapshot<Mail>>().Value.Batch));
 
         Assert.Empty((await ChangeAsync("""{"Mail": {"Batch": 50}}""")).Warnings);
-        Assert.Equal(50, injected.Value.Batch);
+        Assert.Equal(StartFillsIOptions ? 10 : 50, injected.Value.Batch);
         Assert.Empty((await ChangeAsync("""{"Mail": {"Batch": 50}, "Other": 1}""")).Warnings);
     }
 
@@ -77,7 +79,7 @@ public sealed class FrozenOptionsTests : HostFixture
     [Fact]
     public async Task The_check_runs_no_code_of_the_options()
     {
-        using IHost host = await StartAsync("""{"Mail": {"Batch": 10}}""");
+        using IHost host = await StartAsync("""{"Mail": {"Batch": 10}}""", beforeStart: ReadWhileDetectable);
         Mail frozen = Frozen(host);
 
         ConfigurationInstance instance = await ChangeAsync("""{"Mail": {"Batch": 50, "Unrelated": 1}}""");
@@ -86,9 +88,43 @@ public sealed class FrozenOptionsTests : HostFixture
         Assert.Equal(["Mail:Batch"], instance.Warnings.Select(static warning => warning.Key));
     }
 
+    [Fact]
+    public async Task A_subscription_before_the_start_is_no_read_of_IOptions()
+    {
+        using IHost host = await StartAsync(
+            """{"Mail": {"Batch": 10}}""", beforeStart: static built => built.Services.GetRequiredService<IObservable<Mail>>().Subscribe(static _ => { }));
+
+        Assert.Empty((await ChangeAsync("""{"Mail": {"Batch": 50}}""")).Warnings);
+    }
+
+    [Fact]
+    public async Task A_first_read_after_the_start_warns_unless_the_start_has_filled_IOptions()
+    {
+        using IHost host = await StartAsync("""{"Mail": {"Batch": 10}}""");
+        Assert.Equal(10, Frozen(host).Batch);
+
+        Assert.Equal(StartFillsIOptions ? 0 : 1, (await ChangeAsync("""{"Mail": {"Batch": 50}}""")).Warnings.Count);
+    }
+
+    [Fact]
+    public async Task A_dictionary_that_has_been_read_warns_only_if_its_entries_change()
+    {
+        using IHost host = await StartAsync("""{"Mail": {"Limits": {"a": 1}}}""", beforeStart: ReadWhileDetectable);
+        Assert.Equal((1, "open"), (Frozen(host).Limits.Values.Sum(), Frozen(host).Connection.Value));
+
+        Assert.Empty((await ChangeAsync("""{"Mail": {"Limits": {"a": 1}, "Retries": 3}}""")).Warnings);
+        Assert.Equal("Mail:Limits:a", Assert.Single((await ChangeAsync("""{"Mail": {"Limits": {"a": 2}}}""")).Warnings).Key);
+    }
+
+    private static void ReadWhileDetectable(IHost host)
+    {
+        if (StartFillsIOptions)
+            Frozen(host);
+    }
+
     private static Mail Frozen(IHost host) => host.Services.GetRequiredService<IOptions<Mail>>().Value;
 
-    private async Task<IHost> StartAsync(string stored, Action<IServiceCollection>? add = null)
+    private async Task<IHost> StartAsync(string stored, Action<IServiceCollection>? add = null, Action<IHost>? beforeStart = null)
     {
         await new ConfigurationWriter(Writer, "/config").ImportAsync(stored);
         HostApplicationBuilder builder = NewBuilder(
@@ -97,6 +133,7 @@ public sealed class FrozenOptionsTests : HostFixture
         builder.Services.AddOptions<Plain>().BindConfiguration("Plain");
         add?.Invoke(builder.Services);
         IHost host = builder.Build();
+        beforeStart?.Invoke(host);
         await host.StartAsync();
         return host;
     }
@@ -117,6 +154,8 @@ public sealed class FrozenOptionsTests : HostFixture
         public string? Password { get; set; }
 
         public IList<string> Hosts { get; } = [];
+
+        public Dictionary<string, int> Limits { get; } = new(StringComparer.Ordinal);
 
         public Lazy<string> Connection { get; } = new(static () => "open");
     }
