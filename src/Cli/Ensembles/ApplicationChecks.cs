@@ -37,7 +37,7 @@ internal static class ApplicationChecks
         if (Describe(root, RolloutState.Rejected, "rejected") is { } rejected)
         {
             yield return new(Severity.Warning, "configuration", rejected,
-                "Correct the value, or use 'coordination config rollback'. Until then, a new instance may fail to start.");
+                "Correct the value, or use 'coordination config revert'. Until then, a new instance may fail to start.");
         }
 
         if (Describe(root, RolloutState.Unknown, "did not confirm") is { } unknown)

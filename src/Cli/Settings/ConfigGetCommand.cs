@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using Coordination.Cli.Znodes;
 using Coordination.Recipes.Inspection;
 using Microsoft.Extensions.Configuration;
 
@@ -36,6 +37,12 @@ internal sealed class ConfigGetCommand : ConfigCommand
             throw new CliException(
                 ExitCodes.NotFound,
                 $"The key '{key}' is not set under {store.Source.Root}." + (key is ['/', ..] ? " To choose a path, use --root." : ""));
+        }
+
+        if (key is not null && found.ContainsKey(key) && found.Count > 1)
+        {
+            string children = ZnodeOptions.Some([.. found.Keys.Where(other => other.Length > key.Length)]);
+            call.Output.Note($"'{key}' also has child keys, which applications may use instead of its value: {children}.");
         }
 
         if (!call.Json && key is not null && found.TryGetValue(key, out string? value))

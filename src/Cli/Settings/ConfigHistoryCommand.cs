@@ -5,6 +5,12 @@ namespace Coordination.Cli.Settings;
 
 internal sealed class ConfigHistoryCommand : ConfigCommand
 {
+    private readonly Argument<string?> _key = new("key")
+    {
+        Description = "List only the changes of this key or section.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     private readonly Option<bool> _purge = new("--purge")
     {
         Description = "Delete all revisions with their old values.",
@@ -16,14 +22,20 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
             "history",
             "List the last 50 changes, newest first.",
             "coordination config history --root /config/orders",
+            "coordination config history Prices:Vat",
             "coordination config history --purge")
     {
+        Add(_key);
         Add(_purge);
         AddYesOption();
     }
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
+        string? key = call.Get(_key);
+        if (key is not null && call.Get(_purge))
+            throw CliException.Usage("--purge deletes the history of all keys, so it cannot be combined with a key.");
+
         SettingStore store = await OpenAsync(call, cancellationToken);
         ConfigurationWriter writer = store.Writer;
         if (call.Get(_purge))
@@ -37,26 +49,47 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
         // The result is not needed. Reading the configuration prints its warnings, if it has any.
         await store.ReadStoredAsync(cancellationToken);
         IReadOnlyList<ConfigurationRevision> revisions = await writer.GetHistoryAsync(cancellationToken);
+        if (key is not null)
+            revisions = [.. revisions.Where(revision => Lists(revision, key) || IsPossibleMatch(revision, key))];
         if (call.Json)
         {
-            call.Output.Json(revisions.Select(static revision =>
-                new { Revision = revision.Number, revision.Kind, Time = TimeOf(revision), revision.Author, revision.Message, revision.Keys, revision.KeyCount }));
+            call.Output.Json(revisions.Select(revision => new
+            {
+                Revision = revision.Number,
+                revision.Kind,
+                Time = TimeOf(revision),
+                revision.Author,
+                revision.Message,
+                revision.Keys,
+                revision.KeyCount,
+                PossibleMatch = IsPossibleMatch(revision, key),
+            }));
         }
         else if (revisions.Count > 0)
         {
-            call.Output.Table(["REVISION", "TIME", "AUTHOR", "KEYS", "MESSAGE"], revisions.Select(static IReadOnlyList<string?> (revision) =>
-                [Invariant($"{revision.Number}"), TimeOf(revision), revision.Author, KeysOf(revision), MessageOf(revision)]));
+            call.Output.Table(["REVISION", "TIME", "AUTHOR", "KEYS", "MESSAGE"], revisions.Select(IReadOnlyList<string?> (revision) =>
+                [Invariant($"{revision.Number}"), TimeOf(revision), revision.Author, KeysOf(revision, key), MessageOf(revision)]));
         }
 
         if (revisions.Count == 0)
-            call.Output.Note($"No change is recorded for {writer.Root}.");
+            call.Output.Note(key is null ? $"No change is recorded for {writer.Root}." : $"The history of {writer.Root} has no change of '{key}'.");
         return ExitCodes.Success;
     }
 
     private static string? TimeOf(ConfigurationRevision revision) => revision.Time is { } time ? Formats.Time(time) : null;
 
-    private static string KeysOf(ConfigurationRevision revision) =>
-        string.Join(", ", revision.Keys.Take(3)) + (revision.KeyCount > 3 ? Invariant($" and {revision.KeyCount - 3:N0} more") : "");
+    private static bool Lists(ConfigurationRevision revision, string key) => revision.Keys.Any(listed => SettingKeys.IsAtOrUnder(listed, key));
+
+    /// <summary>Whether a revision does not list the key, but has changed keys that it does not list.</summary>
+    private static bool IsPossibleMatch(ConfigurationRevision revision, string? key) =>
+        key is not null && !Lists(revision, key) && (revision.Kind == ConfigurationRevisionKind.Gap || revision.KeyCount > revision.Keys.Count);
+
+    private static string KeysOf(ConfigurationRevision revision, string? key)
+    {
+        IEnumerable<string> shown = revision.Keys.OrderByDescending(listed => SettingKeys.IsAtOrUnder(listed, key)).Take(3);
+        string keys = string.Join(", ", shown) + (revision.KeyCount > 3 ? Invariant($" and {revision.KeyCount - 3:N0} more") : "");
+        return IsPossibleMatch(revision, key) ? $"(possible match) {keys}".TrimEnd() : keys;
+    }
 
     private static string? MessageOf(ConfigurationRevision revision) => revision.Kind switch
     {

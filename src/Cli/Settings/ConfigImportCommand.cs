@@ -1,7 +1,5 @@
 using System.CommandLine;
 using Coordination.Cli.Znodes;
-using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -15,11 +13,8 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
         Arity = ArgumentArity.Zero,
     };
 
-    private readonly Option<bool> _dryRun = new("--dry-run")
-    {
-        Description = "List the changes without applying them.",
-        Arity = ArgumentArity.Zero,
-    };
+    private readonly Option<bool> _dryRun = DryRunOption();
+    private readonly Option<bool> _replaceShape = ReplaceShapeOption();
 
     public ConfigImportCommand()
         : base(
@@ -30,6 +25,7 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
     {
         Add(_file);
         Add(_prune);
+        Add(_replaceShape);
         Add(_dryRun);
         AddYesOption();
     }
@@ -42,6 +38,8 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
         if (!call.Get(_prune))
             SettingStore.RequireValid(stored.Snapshot);
         ConfigurationPlan plan = stored.PlanImport(file.Text, call.Get(_prune));
+        if (call.Get(_replaceShape))
+            plan = call.Get(_dryRun) ? plan.ReplaceShape() : await ReplaceShapeAsync(call, plan, cancellationToken);
 
         // Confirm before pruning: if the user forgot --root, the keys of every other application would be removed too.
         string[] removed =
@@ -55,22 +53,6 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
         int kept = stored.Snapshot.Values.Keys.Count(key => !file.Values.ContainsKey(key)) - removed.Length;
         if (kept > 0 && !call.Json)
             call.Output.Note($"Kept {Formats.Count(kept, "key")} that the file does not have. To remove such keys, pass --prune.");
-        if (!call.Get(_dryRun))
-            return await CommitAsync(call, store, plan, cancellationToken);
-
-        await store.CheckSizeAsync(plan, cancellationToken);
-        try
-        {
-            store.Warn(await store.Writer.CheckAsync(plan, cancellationToken));
-        }
-        catch (CoordinationException e) when (e.Code == ErrorCode.NoAuth)
-        {
-            // A client that may only read can preview an import that another client will run.
-            call.Output.Note($"The ACLs were not checked. {e.Message}");
-        }
-
-        SettingKeys.Report(call.Output, plan.Changes);
-        call.Output.Note($"Would change {Formats.Count(plan.Changes.Count, "key")} under {stored.Root}.");
-        return ExitCodes.Success;
+        return call.Get(_dryRun) ? await PreviewAsync(call, store, plan, cancellationToken) : await CommitAsync(call, store, plan, cancellationToken);
     }
 }

@@ -12,14 +12,16 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<bool> _dryRun = DryRunOption();
+
     public ConfigRollbackCommand()
-        : base("rollback", "Return to a revision, in one new change.", "coordination config rollback 41 --root /config/orders --wait 10s") =>
-        AddAll(_revision, _force);
+        : base("rollback", "Return to a revision, by undoing all later changes.", "coordination config rollback 41 --root /config/orders --wait 10s") =>
+        AddAll(_revision, _force, _dryRun);
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         long revision = call.Get(_revision);
-        SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
+        SettingStore store = await OpenForChangeAsync(call, call.Get(_dryRun), cancellationToken);
         ConfigurationPlan plan = await store.Writer.PlanRollbackAsync(revision, force: true, cancellationToken);
         if (plan.CrossesGap)
         {
@@ -34,6 +36,6 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
 
         if (plan.UndoneChangeCount > 1)
             call.Output.Note(Invariant($"This rollback undoes all {plan.UndoneChangeCount} changes after revision {revision}."));
-        return await CommitAsync(call, store, plan, cancellationToken);
+        return call.Get(_dryRun) ? await PreviewAsync(call, store, plan, cancellationToken) : await CommitAsync(call, store, plan, cancellationToken);
     }
 }

@@ -25,6 +25,8 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<bool> _replaceShape = ReplaceShapeOption();
+
     public ConfigSetCommand()
         : base(
             "set",
@@ -39,6 +41,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         Add(_file);
         Add(_null);
         Add(_section);
+        Add(_replaceShape);
         AddYesOption();
     }
 
@@ -66,9 +69,29 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
         if (key is ['/', ..])
             call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
-        if (section is not null)
-            return await CommitAsync(call, store, await PlanAsync(call, store, section, cancellationToken), cancellationToken);
-        return await WriteAsync(call, store, message => SetAsync(call, store, key, value, message, cancellationToken), cancellationToken);
+        if (section is null && !call.Get(_replaceShape))
+            return await WriteAsync(call, store, message => SetAsync(call, store, key, value, message, cancellationToken), cancellationToken);
+
+        ConfigurationPlan plan = section is null
+            ? PlanValue(call, await store.ReadStoredAsync(cancellationToken), key, value)
+            : await PlanAsync(call, store, section, cancellationToken);
+        if (call.Get(_replaceShape))
+            plan = await ReplaceShapeAsync(call, plan, cancellationToken);
+        return await CommitAsync(call, store, plan, cancellationToken);
+    }
+
+    private static ConfigurationPlan PlanValue(Invocation call, StoredConfiguration stored, string key, string? value)
+    {
+        SettingStore.RequireValid(stored.Snapshot);
+        WarnOfSlips(call, stored, key, value);
+        try
+        {
+            return stored.PlanSet(key, value);
+        }
+        catch (ArgumentException e)
+        {
+            throw CliException.Usage(e.Message, e);
+        }
     }
 
     private static async Task<ConfigurationPlan> PlanAsync(Invocation call, SettingStore store, SettingSection section, CancellationToken cancellationToken)
@@ -99,9 +122,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         try
         {
             ConfigurationCommit commit = await store.Writer.SetAsync(key, value, message, cancellationToken);
-            WarnOfLookalike(call, commit.Plan.Before, key);
-            if (SettingSection.IsLikelyMeant(key, value, commit.Plan.Before.Snapshot.Values.Keys))
-                call.Output.Note($"'{key}' is stored as a single value. To store a JSON list or object as a section, pass --section.");
+            WarnOfSlips(call, commit.Plan.Before, key, value);
             return commit;
         }
         catch (ArgumentException e)
@@ -114,6 +135,13 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             SettingStore.RequireValid((await store.ReadStoredAsync(cancellationToken)).Snapshot);
             throw;
         }
+    }
+
+    private static void WarnOfSlips(Invocation call, StoredConfiguration stored, string key, string? value)
+    {
+        WarnOfLookalike(call, stored, key);
+        if (SettingSection.IsLikelyMeant(key, value, stored.Snapshot.Values.Keys))
+            call.Output.Note($"'{key}' is stored as a single value. To store a JSON list or object as a section, pass --section.");
     }
 
     private static void WarnOfLookalike(Invocation call, StoredConfiguration stored, string key)

@@ -1,3 +1,4 @@
+using Coordination.Dashboard;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -30,6 +31,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
                 instance.Reason,
                 Warnings = instance.Warnings.Select(static warning => new { warning.Key, warning.Message }),
                 instance.NotChecked,
+                instance.HeldBack,
             }));
         }
         else if (instances.Count > 0)
@@ -43,7 +45,10 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
         }
 
         store.Warn(RolloutText.WarningsOf(instances));
-        RolloutText.NoteUncheckedKeys(call, new(store.Writer.Root, instances));
+        var status = new RootStatus(store.Writer.Root, instances);
+        RolloutText.NoteUncheckedKeys(call, status);
+        if (status.DescribeEffect() is { } effect)
+            call.Output.Note(effect);
         call.Output.Note(instances.Count == 0 ? RolloutText.NoInstances(store.Writer.Root.Value) : RolloutText.Summarize(instances));
         return instances.Count > 0 && instances.All(static instance => instance.State == RolloutState.Applied)
             ? ExitCodes.Success

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Coordination.Cli.Znodes;
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
@@ -39,6 +41,47 @@ internal abstract class ConfigWriteCommand : ConfigCommand
             if (result.GetResult(_message)?.Tokens is [{ Value.Length: > ConfigurationWriter.MaxMessageLength }])
                 result.AddError($"--message can have at most {ConfigurationWriter.MaxMessageLength} characters.");
         });
+    }
+
+    protected static Option<bool> DryRunOption() => new("--dry-run")
+    {
+        Description = "List the changes without applying them.",
+        Arity = ArgumentArity.Zero,
+    };
+
+    protected static Option<bool> ReplaceShapeOption() => new("--replace-shape")
+    {
+        Description = "Let a value replace the key's children, and let children replace their section's value.",
+        Arity = ArgumentArity.Zero,
+    };
+
+    /// <summary>Asks before it removes keys, because the user may have named the parent of the intended key.</summary>
+    protected static async Task<ConfigurationPlan> ReplaceShapeAsync(Invocation call, ConfigurationPlan plan, CancellationToken cancellationToken)
+    {
+        ConfigurationPlan replaced = plan.ReplaceShape();
+        string[] lost = [.. ConfigurationKeyChange.Between(plan.After.Values, replaced.After.Values).Select(static change => change.Key)];
+        if (lost.Length > 0)
+            await call.ConfirmAsync($"Remove {Formats.Count(lost.Length, "key")} of the old shape ({ZnodeOptions.Some(lost)})?", cancellationToken);
+        return replaced;
+    }
+
+    /// <summary>Runs the checks of a commit, and prints the keys that it would change.</summary>
+    protected static async Task<int> PreviewAsync(Invocation call, SettingStore store, ConfigurationPlan plan, CancellationToken cancellationToken)
+    {
+        await store.CheckSizeAsync(plan, cancellationToken);
+        try
+        {
+            store.Warn(await store.Writer.CheckAsync(plan, cancellationToken));
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.NoAuth)
+        {
+            // A client that may only read can preview a change that another client will make.
+            call.Output.Note($"The ACLs were not checked. {e.Message}");
+        }
+
+        SettingKeys.Report(call.Output, plan.Changes);
+        call.Output.Note($"Would change {Formats.Count(plan.Changes.Count, "key")} under {plan.Before.Root}.");
+        return ExitCodes.Success;
     }
 
     protected async Task<SettingStore> OpenForChangeAsync(Invocation call, bool isDryRun, CancellationToken cancellationToken)

@@ -8,8 +8,6 @@ namespace Coordination.Cli.Settings;
 /// <param name="wait">The value of <c>--wait</c>. Without it, the wait is brief and a stored change counts as a success.</param>
 internal sealed class RolloutReview(Invocation call, SettingStore store, ConfigurationCommit commit, TimeSpan? wait, bool undoIfRejected)
 {
-    private const string Consequence = "Running instances keep their last valid options, but a new instance can fail to start without a fallback file.";
-
     private static readonly TimeSpan BriefWait = TimeSpan.FromSeconds(3);
 
     public async Task<int> RunAsync(ConfigurationRollout rollout, CancellationToken cancellationToken)
@@ -55,37 +53,22 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         return ExitCodes.Success;
     }
 
-    /// <summary>Names the last revision that every instance could use, or returns null if it is unknown or directly precedes this change.</summary>
-    private async Task<string?> AdviseOnEarlierChangesAsync(long good, CancellationToken cancellationToken)
-    {
-        try
-        {
-            ConfigurationRevision? firstBad = (await store.Writer.GetHistoryAsync(cancellationToken)).LastOrDefault(revision => revision.Zxid > good);
-            return firstBad is null || firstBad.Number >= commit.Revision
-                ? null
-                : $"An earlier change was rejected too. To return to the last good revision, run: {UndoText.CommandOf(call, store.Source, firstBad.Number - 1)}";
-        }
-        catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)
-        {
-            return null;
-        }
-    }
-
     private async Task<int> HandleRejectionAsync(string summary, IReadOnlyList<ConfigurationInstance> instances, CancellationToken cancellationToken)
     {
         long? lastGood = instances.Where(static instance => instance.State == RolloutState.Rejected).Min(static instance => instance.LastGoodZxid);
-        string? earlier = lastGood is { } good ? await AdviseOnEarlierChangesAsync(good, cancellationToken) : null;
         if (lastGood is null && commit.Revision > 1)
             call.Output.Note("No instance knows the last good revision. If an earlier change was rejected too, choose one from 'config history'.");
 
+        var advice = new UndoAdvice(call, store);
+        Task<string?> AdviseOnEarlierAsync() => advice.ForEarlierChangeAsync(commit, lastGood, cancellationToken);
+
+        string consequence = $"{new RootStatus(store.Writer.Root, instances).DescribeEffect()} A new instance can fail to start without a fallback file.";
         if (commit.Changes.Count == 0)
-            return Report(ExitCodes.CheckFailed, $"{summary} {Consequence} {earlier}".TrimEnd());
-        if (!undoIfRejected && !await OfferUndoAsync(cancellationToken))
+            return Report(ExitCodes.CheckFailed, $"{summary} {consequence} {await AdviseOnEarlierAsync()}".TrimEnd());
+        if (!undoIfRejected && !await OfferUndoAsync(consequence, cancellationToken))
         {
-            string advice = commit.Revision is { } revision
-                ? $"To undo it, run: {UndoText.CommandOf(call, store.Source, revision - 1)}"
-                : "It is not in the history, so undo it with 'config set'.";
-            return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {Consequence} {earlier ?? advice}");
+            string remedy = await AdviseOnEarlierAsync() ?? await advice.ForRevisionAsync(commit.Revision, cancellationToken);
+            return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {consequence} {remedy}");
         }
 
         try
@@ -98,16 +81,18 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
             throw new CliException(CliException.CodeOf(e), $"{summary} The change is stored, and its rollback failed. {e.Message}", e);
         }
 
+        // Without a revision to compare with, the undo itself could be taken for an earlier change.
+        string? earlier = commit.Revision is null ? null : await AdviseOnEarlierAsync();
         throw new CliException(ExitCodes.CheckFailed, $"{summary} The change was rolled back. {earlier}".TrimEnd());
     }
 
-    private async Task<bool> OfferUndoAsync(CancellationToken cancellationToken)
+    private async Task<bool> OfferUndoAsync(string consequence, CancellationToken cancellationToken)
     {
         bool wantsNoQuestions = call.Json || (call.Parsed.CommandResult.Command is CliCommand { Yes: { } yes } && call.Get(yes));
         if (wantsNoQuestions || call.Terminal is not { IsInputTerminal: true, IsOutputTerminal: true, IsErrorTerminal: true })
             return false;
 
-        call.Output.Prompt($"{Consequence} Undo the change? [y/N] ");
+        call.Output.Prompt($"{consequence} Undo the change? [y/N] ");
         string? answer = await call.Terminal.ReadLineAsync(hidden: false, cancellationToken);
         return answer?.Trim().ToUpperInvariant() is "Y" or "YES";
     }

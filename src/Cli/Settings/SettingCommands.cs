@@ -17,6 +17,7 @@ internal static class SettingCommands
             new ConfigWatchCommand(),
             new ConfigStatusCommand(),
             new ConfigHistoryCommand(),
+            new ConfigRevertCommand(),
             new ConfigRollbackCommand()),
     ];
 }

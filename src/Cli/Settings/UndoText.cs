@@ -3,13 +3,13 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Writes the rollback command for the same servers, application and source as the current command, quoted for a POSIX shell.</summary>
+/// <summary>Writes a revert or rollback command for the same servers, application and source as the current command, quoted for a POSIX shell.</summary>
 internal static class UndoText
 {
-    public static string CommandOf(Invocation call, CoordinationConfigurationSource source, long revision)
+    public static string CommandOf(Invocation call, CoordinationConfigurationSource source, string verb, long revision)
     {
         string layout = source.Layout switch { ConfigurationLayout.JsonDocument => "json", ConfigurationLayout.SpringCloud => "spring", _ => "keys" };
-        List<string> words = ["config", "rollback", Invariant($"{revision}"), "--root", source.Root, "--layout", layout];
+        List<string> words = ["config", verb, Invariant($"{revision}"), "--root", source.Root, "--layout", layout];
         if (source.ApplicationName is { } application)
             words.AddRange("--application", application);
         foreach (string profile in source.Profiles)

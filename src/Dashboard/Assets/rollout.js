@@ -25,8 +25,8 @@ export function instances(status) {
         status.instances.map(instance => h('p', { class: `note ${instance.state === 'rejected' ? 'bad' : 'warn'}` },
             processLabel(instance), ` (${instance.state}): `, text(instance.reason ?? '', 500))),
         more > 0 && h('p', null, muted(`And ${more} more.`)),
-        status.rejected > 0 && h('p', { class: 'consequence' }, 'The rejected values are still stored. Running instances keep their last valid options, '
-            + 'but a new instance without a valid fallback file may fail to start.'),
+        status.rejected > 0 && h('p', { class: 'consequence' }, 'The rejected values are still stored. ', text(status.effect ?? '', 1000),
+            ' A new instance without a valid fallback file may fail to start.'),
         status.notChecked.length > 0 && h('p', null, muted('Not checked, because an instance has created no options from them: '),
             h('code', null, text(status.notChecked.join(', '), 500))),
         status.warnings.map(warning => h('p', { class: 'note warn' },

@@ -24,6 +24,21 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
     /// <summary>The changed keys that an instance applied, and from which none is known to have created options.</summary>
     public string[] NotChecked => [.. Instances.SelectMany(NotCheckedIn).Distinct(StringComparer.OrdinalIgnoreCase)];
 
+    /// <summary>Says what is in effect on the instances that report a rejection, or returns null if there are none.</summary>
+    public string? DescribeEffect()
+    {
+        ConfigurationInstance[] rejecting = [.. Instances.Where(static instance => instance.State == RolloutState.Rejected)];
+        if (rejecting.Length == 0)
+            return null;
+        if (Array.Exists(rejecting, static instance => instance.HeldBack.Count == 0))
+            return "Invalid options are held back, but other options may have taken the change.";
+
+        string[] names = [.. rejecting.SelectMany(static instance => instance.HeldBack).Distinct(StringComparer.Ordinal)];
+        string more = names.Length > MaxListed ? Invariant($" and {names.Length - MaxListed} more") : "";
+        return $"The rejecting instances hold back only these options: {string.Join(", ", names.Take(MaxListed))}{more}. "
+            + "All their other options, and IConfiguration, took the change.";
+    }
+
     /// <summary>Returns the keys to show for an instance, followed by a remark if its list is full.</summary>
     public static IEnumerable<string> NotCheckedIn(ConfigurationInstance instance)
     {
@@ -63,6 +78,7 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
     {
         ["root"] = Root.Value,
         ["problem"] = Problem,
+        ["effect"] = DescribeEffect(),
         ["applied"] = Count(RolloutState.Applied),
         ["rejected"] = Count(RolloutState.Rejected),
         ["unknown"] = Count(RolloutState.Unknown),

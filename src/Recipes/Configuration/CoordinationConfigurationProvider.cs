@@ -380,10 +380,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
         bool awaitsStart = isApproved && verdict is { IsProvisional: true };
         bool mayUseFile = awaitsStart && !_state.HasChanged && FileValues?.KeysThatDiffer(Values).Any() == true;
+        string[] heldBack = hasListenerFailed || verdict?.RejectionOf(this) is null ? [] : verdict.HeldBack;
 
         // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
         string? rejection = verdict?.RejectionOf(this)?.Reason ?? (hasListenerFailed ? $"A change listener threw. {ConfigurationRejection.SeeLog}" : null);
-        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, isConfirmed: !mayUseFile);
+        InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, heldBack, isConfirmed: !mayUseFile);
         long? lastGood = report?.Rejection is null ? null : History.LastGoodZxid(verdict?.Rejections ?? []);
         string[] notChecked = History.NotChecked;
         string[] read = History.Checked;

@@ -101,7 +101,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunAsync(
             "config get --root /config", "config import settings.json --root /config", "config set Shop:Vat 7 --root /config",
             "config rm Shop:City --root /config");
-        await RunAsync("config history", "config rollback 1", "config history --purge --yes");
+        await RunAsync("config history", "config rollback 1", "config history Shop", "config revert 4", "config history --purge --yes");
         await RunAsync(ExitCodes.CheckFailed, "config status");
         await RunAsync("create /scheduled-jobs", "create /scheduled-jobs/report");
         await _tool.SucceedAsync("create", "/scheduled-jobs/report/state", JobsCommandTests.Record);

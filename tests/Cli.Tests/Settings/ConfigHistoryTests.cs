@@ -137,13 +137,13 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Suggested_rollback_command_keeps_all_options_and_rollback_reports_how_many_changes_it_undoes()
+    public async Task Suggested_undo_command_keeps_all_options_and_rollback_reports_how_many_changes_it_undoes()
     {
         await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/ann's $app,eu", "It is wrong.");
         string[] source = ["--application", "ann's $app", "--profile", "test,eu"];
 
         (await RunAsync(["set", "Vat", "21", "--wait", "10s", .. source])).Expect(
-            ExitCodes.CheckFailed, @"config rollback 0 --root /config --layout spring --application 'ann'\''s $app' --profile test --profile eu");
+            ExitCodes.CheckFailed, @"config revert 1 --root /config --layout spring --application 'ann'\''s $app' --profile test --profile eu");
         await ConfigAsync(["set", "Vat", "22", .. source]);
 
         (await RunAsync(["rollback", "0", .. source])).Expect(ExitCodes.Success, "undoes all 2 changes after revision 0");

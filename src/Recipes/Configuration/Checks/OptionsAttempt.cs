@@ -61,5 +61,8 @@ internal sealed record OptionsFailure(OptionsAttempt Attempt, string Reason, boo
     /// <summary>Whether a change listener got this result. A monitor keeps it until the next notification.</summary>
     public bool IsInListener { get; init; }
 
+    /// <summary>Names the options in a <see cref="ConfigurationVerdict"/>.</summary>
+    public string Label { get; init; } = "";
+
     public bool AwaitsRefresh => IsInListener && Attempt is { MayBeTransient: true, IsCurrent: true };
 }

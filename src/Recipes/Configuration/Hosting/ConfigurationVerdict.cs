@@ -12,13 +12,16 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
 
     public bool HoldsBackExistingFile { get; } = guards.AwaitedByFile(exists: true).Any();
 
-    public OptionsFailure[] Failures { get; } = [.. guards.All.SelectMany(static guard => guard.Failures())];
+    public OptionsFailure[] Failures { get; } =
+        [.. guards.All.SelectMany(static guard => guard.Failures(), static (guard, failure) => failure with { Label = guard.Label })];
 
     /// <summary>Omits the client's options, which can search the whole configuration without checking it.</summary>
     public OptionsAttempt[] Successes { get; } =
         [.. guards.All.Where(static guard => guard.Type != typeof(CoordinationOptions)).SelectMany(static guard => guard.Successes)];
 
     public OptionsFailure[] Rejections => Array.FindAll(Failures, static failure => failure.IsRejection);
+
+    public string[] HeldBack => [.. Rejections.Select(static failure => failure.Label).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
     public bool HasListenerFailed(CoordinationConfigurationProvider provider) => provider.ListenerError is { } thrown
         && new AggregateException(thrown).Flatten().InnerExceptions.Any(error => !guards.Reported.TryGetValue(error, out _));

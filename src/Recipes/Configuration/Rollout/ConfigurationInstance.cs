@@ -9,7 +9,7 @@ public enum RolloutState
     /// <summary>The instance uses the configuration.</summary>
     Applied,
 
-    /// <summary>The instance rejected the configuration and keeps its last valid values.</summary>
+    /// <summary>The instance rejected some or all of the configuration. See <see cref="ConfigurationInstance.HeldBack"/>.</summary>
     Rejected,
 }
 
@@ -57,6 +57,10 @@ public sealed record ConfigurationInstance
     /// report none.
     /// </remarks>
     public IReadOnlyList<string> CheckedByAny { get; init; } = [];
+
+    /// <summary>Gets the options that rejected the stored values. If there are any, all other options have accepted them.</summary>
+    /// <remarks>The list is empty if the rejection also has another cause or concerns over 50 options, and for versions before 0.8.0.</remarks>
+    public IReadOnlyList<string> HeldBack { get; init; } = [];
 
     /// <summary>Gets the zxid of the last configuration that a rejecting instance could use, or <see langword="null"/> if it is not known.</summary>
     public long? LastGoodZxid { get; init; }

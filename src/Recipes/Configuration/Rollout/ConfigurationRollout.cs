@@ -225,6 +225,7 @@ public sealed class ConfigurationRollout
             Reason = reason,
             Warnings = InstanceReport.Clean(Report?.Warnings),
             NotChecked = InstanceReport.Clean(Report?.NotChecked),
+            HeldBack = InstanceReport.Clean(Report?.HeldBack),
             LastGoodZxid = Report?.LastGoodZxid,
         };
     }

@@ -32,6 +32,9 @@ internal sealed record InstanceReport(
     /// <summary>The changed keys from whose current value the instance has created options. Versions before 0.7.0 report none.</summary>
     public IReadOnlyList<string?>? Checked { get; init; }
 
+    /// <inheritdoc cref="ConfigurationInstance.HeldBack"/>
+    public IReadOnlyList<string?>? HeldBack { get; init; }
+
     public long? LastGoodZxid { get; init; }
 
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
@@ -95,6 +98,9 @@ internal sealed record InstanceReport(
         json.WriteEndArray();
         json.WriteStartArray("checked");
         Array.ForEach(CleanChecked(Checked), json.WriteStringValue);
+        json.WriteEndArray();
+        json.WriteStartArray("heldBack");
+        Array.ForEach(Clean(HeldBack), json.WriteStringValue);
         json.WriteEndArray();
         if (LastGoodZxid is { } zxid)
             json.WriteNumber("lastGoodZxid", zxid);

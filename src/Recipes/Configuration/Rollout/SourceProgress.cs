@@ -33,13 +33,17 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     public void Reject(string? reason, bool readFailed = false) => (_hasResult, _rejection, _readFailed) = (true, reason, readFailed);
 
     /// <returns>The status report, or null if the source has not reached a server yet.</returns>
-    public InstanceReport? ToReport(string? otherRejection, bool isConfirmed)
+    public InstanceReport? ToReport(string? otherRejection, string[] heldBack, bool isConfirmed)
     {
         Dictionary<string, long> zxids = new(StringComparer.Ordinal);
         foreach (ZnodePath subtree in subtrees)
             zxids[NameOf(subtree)] = isConfirmed ? _zxids.GetValueOrDefault(NameOf(subtree)) : 0;
         string? rejection = (_rejection ?? otherRejection) is { } text ? InstanceReport.Clean(text) : null;
-        return _hasResult ? new(Application: "", Environment.MachineName, Environment.ProcessId, layout, zxids, rejection, _readFailed) : null;
+        var report = new InstanceReport(Application: "", Environment.MachineName, Environment.ProcessId, layout, zxids, rejection, _readFailed);
+
+        // The list promises that all other options are current, so it must be complete.
+        bool namesAll = _rejection is null && heldBack.Length <= InstanceReport.MaxListed;
+        return _hasResult ? report with { HeldBack = namesAll ? heldBack : [] } : null;
     }
 
     private string NameOf(ZnodePath subtree) => RolloutPaths.Relative(subtree, root).Value;

@@ -75,6 +75,19 @@ public sealed class ConfigurationPlan
     /// <summary>The target revision of a rollback, or null for other plans. A rollback fails if a newer revision is added first.</summary>
     internal long? Revision { get; set; }
 
+    /// <summary>The history message to use if the caller has none.</summary>
+    internal string? DefaultMessage { get; set; }
+
+    /// <summary>The keys that the caller set, including those that already had their value.</summary>
+    internal IEnumerable<string> Assigned { get; init; } = [];
+
+    /// <summary>Extends the plan, so that a value that it sets replaces the key's children, and children replace their section's value.</summary>
+    /// <returns>A plan that also removes those keys.</returns>
+    /// <exception cref="InvalidOperationException">The plan is a rollback, a revert or an edit of a znode.</exception>
+    public ConfigurationPlan ReplaceShape() => Contents.Count > 0
+        ? throw new InvalidOperationException("Only a plan that sets or imports keys can replace their shape.")
+        : Before.PlanWithout(this, KeyShapes.LeftoversOf(this));
+
     private static List<TransactionStep> StepsOf(
         StoredConfiguration before, Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired, HashSet<ZnodePath> guarded)
     {

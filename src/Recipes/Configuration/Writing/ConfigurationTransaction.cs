@@ -49,6 +49,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     private async Task<(ConfigurationCommit, List<TransactionStep>)> PrepareAsync(CancellationToken cancellationToken)
     {
         var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
+        if (KeyShapes.WarningOf(plan) is { } mixed)
+            _warnings.Add(mixed);
         if (commit.Replaced.Count == 0)
             return (commit, []);
         if (plan.Before.Head.Warning is { } warning)

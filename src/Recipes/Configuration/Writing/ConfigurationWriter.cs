@@ -93,6 +93,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     }
 
     /// <summary>Sets one key. If another client's write conflicts, the writer retries.</summary>
+    /// <remarks>Instances, including this one, apply the change shortly after it is stored. To wait for them, use <see cref="ConfigurationRollout"/>.</remarks>
     /// <param name="key">The key, such as <c>Prices:Vat</c>. Case does not matter.</param>
     /// <param name="value">The value.</param>
     /// <param name="message">A message for the history.</param>
@@ -105,6 +106,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         UpdateAsync(stored => stored.PlanSet(key, value), message, cancellationToken);
 
     /// <summary>Removes a key, or a section with all of its keys. If another client's write conflicts, the writer retries.</summary>
+    /// <remarks>Instances, including this one, apply the change shortly after it is stored. To wait for them, use <see cref="ConfigurationRollout"/>.</remarks>
     /// <param name="key">The key or section.</param>
     /// <param name="message">A message for the history.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -115,6 +117,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         UpdateAsync(stored => stored.PlanRemove(key), message, cancellationToken);
 
     /// <summary>Sets the keys of a JSON document in one transaction. If another client's write conflicts, the writer retries.</summary>
+    /// <remarks>Instances, including this one, apply the change shortly after it is stored. To wait for them, use <see cref="ConfigurationRollout"/>.</remarks>
     /// <param name="json">The document. An array in it replaces the stored array. Other stored keys are kept.</param>
     /// <param name="message">A message for the history.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -165,7 +168,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
             throw new ArgumentException($"The message has more than {MaxMessageLength} characters.", nameof(message));
 
         await LeaveContext.Now();
-        message ??= plan.Revision is { } revision ? Invariant($"Roll back to revision {revision}") : null;
+        message ??= plan.DefaultMessage;
         ConfigurationCommit commit = await new ConfigurationTransaction(_client, this, plan, new(_client)).CommitAsync(message, cancellationToken);
         foreach (string warning in commit.Warnings)
             ConfigurationLog.LogCommitWarning(Logger, Root.Value, warning);
@@ -245,11 +248,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         await LeaveContext.Now();
         StoredConfiguration stored = await ReadAsync(cancellationToken);
         List<ConfigurationRevision> kept = await _history.ListAsync(stored, cancellationToken);
-        if (!kept.Exists(entry => entry.Number == revision))
-        {
-            string range = kept.Count == 0 ? "The history is empty." : Invariant($"The history has revisions {kept[^1].Number} to {kept[0].Number}.");
-            throw new CoordinationException(ErrorCode.NoNode, Invariant($"There is no revision {revision} of {Root}. {range}"), Root);
-        }
+        RequireRevision(kept, revision);
 
         List<ConfigurationRevision> later = kept.FindAll(entry => entry.Number > revision);
         bool crossesGap = later.Exists(static entry => entry.Kind == ConfigurationRevisionKind.Gap);
@@ -264,7 +263,25 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         Dictionary<ZnodePath, ZnodeContent> contents = await _history.ReadReplacedAsync(stored.Head, changes, cancellationToken);
         ConfigurationPlan plan = contents.Count == 0 ? new(stored) : stored.PlanZnodes(contents);
         (plan.Revision, plan.CrossesGap, plan.UndoneChangeCount) = (revision, crossesGap, changes.Length);
+        plan.DefaultMessage = Invariant($"Roll back to revision {revision}");
         return plan;
+    }
+
+    /// <summary>Plans to undo one change from the history. Like <see cref="UndoAsync"/>, it keeps later changes to other znodes.</summary>
+    /// <param name="revision">The revision that the change created.</param>
+    /// <param name="cancellationToken">A token that cancels the read.</param>
+    /// <returns>The plan.</returns>
+    /// <exception cref="InvalidDataException">The history is damaged.</exception>
+    /// <exception cref="CoordinationException">
+    /// The revision is not a recorded change (<see cref="ErrorCode.NoNode"/>), one of its znodes has or may have changed since
+    /// (<see cref="ErrorCode.BadVersion"/>), or the client has no permission to read an old value.
+    /// </exception>
+    public async Task<ConfigurationPlan> PlanRevertAsync(long revision, CancellationToken cancellationToken = default)
+    {
+        await LeaveContext.Now();
+        StoredConfiguration stored = await ReadAsync(cancellationToken);
+        List<ConfigurationRevision> kept = await _history.ListAsync(stored, cancellationToken);
+        return await new RevertPlanner(_history, stored).PlanAsync(RequireRevision(kept, revision), kept, cancellationToken);
     }
 
     /// <summary>Deletes every revision and its old values. Revision numbers are not reset.</summary>
@@ -348,6 +365,13 @@ public sealed class ConfigurationWriter : IConfigurationWriter
 
     internal static Task BackOffAsync(int attempt, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(10 * attempt)), TimeProvider.System, cancellationToken);
+
+    private ConfigurationRevision RequireRevision(List<ConfigurationRevision> kept, long revision)
+    {
+        string range = kept.Count == 0 ? "The history is empty." : Invariant($"The history has revisions {kept[^1].Number} to {kept[0].Number}.");
+        return kept.Find(entry => entry.Number == revision)
+            ?? throw new CoordinationException(ErrorCode.NoNode, Invariant($"There is no revision {revision} of {Root}. {range}"), Root);
+    }
 
     private void RequireOwn(ConfigurationPlan plan)
     {

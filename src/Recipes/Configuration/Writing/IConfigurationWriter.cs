@@ -1,7 +1,10 @@
 namespace Coordination.Recipes;
 
 /// <summary>Changes configuration keys. <c>AddConfiguration</c> registers a writer for its path, and tests can substitute it.</summary>
-/// <remarks>If a client has several sources, the writer changes the last one, which overrides the others.</remarks>
+/// <remarks>
+/// If a client has several sources, the writer changes the last one, which overrides the others. A call returns when the change is stored,
+/// so the next request to this instance can still see the old values. To wait until they are replaced, use <see cref="ConfigurationRollout"/>.
+/// </remarks>
 public interface IConfigurationWriter
 {
     /// <inheritdoc cref="ConfigurationWriter.SetAsync"/>

@@ -58,7 +58,7 @@ public sealed class StoredConfiguration
         ArgumentNullException.ThrowIfNull(key);
         return ConfigurationKeys.DepthViolation(key) is { } tooDeep
             ? throw new ArgumentException(tooDeep, nameof(key))
-            : Plan(Merge(ValidKeys(), new(StringComparer.OrdinalIgnoreCase) { [key] = value }), document: null, guarded: []);
+            : Plan(Merge(ValidKeys(), new(StringComparer.OrdinalIgnoreCase) { [key] = value }), [key], document: null, guarded: []);
     }
 
     /// <summary>Plans to replace a section: it gets the given keys, and loses all others.</summary>
@@ -83,7 +83,7 @@ public sealed class StoredConfiguration
         // A writer that adds a key rewrites its parent, so guard the znodes of sections too.
         IEnumerable<ZnodePath> guarded = Znodes.Keys.Where(path => Snapshot.GetKey(path) is { } key && IsInside(key))
             .Concat(ValidKeys().Keys.Where(IsInside).SelectMany(Snapshot.GetPaths));
-        return Plan(Merge(Copy(ValidKeys().Where(pair => !IsInside(pair.Key))), Copy(values)), document: null, guarded);
+        return Plan(Merge(Copy(ValidKeys().Where(pair => !IsInside(pair.Key))), Copy(values)), [.. values.Keys], document: null, guarded);
 
         bool IsInside(string key) => KeySections.IsAtOrUnder(key, section);
     }
@@ -95,7 +95,7 @@ public sealed class StoredConfiguration
     public ConfigurationPlan PlanRemove(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return Plan(Copy(ValidKeys().Where(pair => !KeySections.IsAtOrUnder(pair.Key, key))), document: null, guarded: []);
+        return Plan(Copy(ValidKeys().Where(pair => !KeySections.IsAtOrUnder(pair.Key, key))), assigned: [], document: null, guarded: []);
     }
 
     /// <summary>Plans to apply a JSON document such as <c>appsettings.json</c>. An array in it replaces the stored array.</summary>
@@ -114,7 +114,7 @@ public sealed class StoredConfiguration
         if (file.Error is { } error)
             throw new ArgumentException(error.Replace($"The data of {asDocument.Root}", "The document", StringComparison.Ordinal), nameof(json));
         if (prune)
-            return Plan(Copy(file.Values), json, Znodes.Keys);
+            return Plan(Copy(file.Values), file.Values.Keys, json, Znodes.Keys);
 
         HashSet<string> arrays = KeySections.ArraysOf(json);
         Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !KeySections.IsInElement(pair.Key, arrays)));
@@ -123,7 +123,7 @@ public sealed class StoredConfiguration
         HashSet<string> sections = KeySections.SectionsOf(kept.Keys);
         sections.ExceptWith(KeySections.SectionsOf(file.Values.Keys).Concat(kept.Keys));
         Dictionary<string, string?> added = Copy(file.Values.Where(pair => !string.IsNullOrEmpty(pair.Value) || !sections.Contains(pair.Key)));
-        return Plan(Merge(kept, added), Snapshot.Values.Count == 0 ? json : null, added.Keys.SelectMany(Snapshot.GetPaths));
+        return Plan(Merge(kept, added), added.Keys, Snapshot.Values.Count == 0 ? json : null, added.Keys.SelectMany(Snapshot.GetPaths));
     }
 
     /// <summary>Plans to replace the data of one znode, or to create it with its parents. The data is stored exactly as it is given.</summary>
@@ -151,6 +151,16 @@ public sealed class StoredConfiguration
     }
 
     internal bool Contains(ZnodePath path) => path.IsAtOrBelow(Root) && !RolloutPaths.IsReserved(path);
+
+    /// <summary>Extends a plan to remove some keys.</summary>
+    internal ConfigurationPlan PlanWithout(ConfigurationPlan plan, HashSet<string> keys)
+    {
+        if (keys.Count == 0)
+            return plan;
+
+        IEnumerable<ZnodePath> guarded = plan.Steps.Select(static step => step.Path).Concat(plan.Assigned.SelectMany(Snapshot.GetPaths));
+        return Plan(Copy(plan.After.Values.Where(pair => !keys.Contains(pair.Key))), plan.Assigned, document: null, guarded);
+    }
 
     /// <summary>Plans to restore the given znode contents. A znode to be deleted is emptied instead if it still has children.</summary>
     internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents)
@@ -205,21 +215,20 @@ public sealed class StoredConfiguration
     private Dictionary<ZnodePath, ReadOnlyMemory<byte>> CopyData() => Znodes.ToDictionary(static pair => pair.Key, static pair => pair.Value.Data);
 
     /// <param name="target">All keys after the change.</param>
+    /// <param name="assigned">The keys that the caller set.</param>
     /// <param name="document">A JSON document that has exactly these keys, if there is one.</param>
     /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
-    private ConfigurationPlan Plan(Dictionary<string, string?> target, string? document, IEnumerable<ZnodePath> guarded)
+    private ConfigurationPlan Plan(Dictionary<string, string?> target, IEnumerable<string> assigned, string? document, IEnumerable<ZnodePath> guarded)
     {
         IReadOnlyList<ConfigurationKeyChange> changes = ConfigurationKeyChange.Between(Snapshot.Values, target);
 
         // Removing a key from a root that does not exist must not create the root.
         if (changes.Count == 0 && Snapshot.Error is null && (Snapshot.Znodes.Count > 0 || document is null))
-            return new(this);
+            return new(this) { Assigned = assigned };
 
-        return new(
-            this,
-            Source.Layout == ConfigurationLayout.JsonDocument ? PlanDocument(changes, document) : KeyTreeLayout.Plan(this, target),
-            target,
-            guarded);
+        Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired =
+            Source.Layout == ConfigurationLayout.JsonDocument ? PlanDocument(changes, document) : KeyTreeLayout.Plan(this, target);
+        return new(this, desired, target, guarded) { Assigned = assigned };
     }
 
     private Dictionary<ZnodePath, ReadOnlyMemory<byte>> PlanDocument(IReadOnlyList<ConfigurationKeyChange> changes, string? document)

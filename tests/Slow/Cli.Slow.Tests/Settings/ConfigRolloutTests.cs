@@ -30,7 +30,7 @@ public sealed class ConfigRolloutTests
         await using var hosts = new ThreeHosts(server);
         await hosts.StartAsync(observer);
 
-        foreach (string change in (string[])["set Prices:Vat 20", "set Prices:Vat 20", "rm Prices:Vat", "rollback 1"])
+        foreach (string change in (string[])["set Prices:Vat 20", "set Prices:Vat 20", "rm Prices:Vat", "revert 3", "rollback 1"])
             (await tool.RunAsync(["config", .. change.Split(' '), .. Wait])).Expect(ExitCodes.Success, "3 applied, 0 rejected.");
 
         (await tool.RunAsync(["config", "set", "Prices:Vat", "7%", "--rollback-if-rejected", .. Wait]))

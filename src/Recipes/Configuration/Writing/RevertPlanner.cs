@@ -1,0 +1,63 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Plans to undo one recorded change, if its znodes are still as it left them.</summary>
+/// <remarks>A record has only the data that it replaced. What a change wrote is therefore in the next record of the same znode, or still stored.</remarks>
+internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfiguration stored)
+{
+    /// <param name="kept">All revisions, newest first.</param>
+    public async Task<ConfigurationPlan> PlanAsync(ConfigurationRevision change, List<ConfigurationRevision> kept, CancellationToken cancellationToken)
+    {
+        if (change.Zxid is not { } zxid)
+        {
+            throw new CoordinationException(
+                ErrorCode.NoNode, Invariant($"Revision {change.Number} of {stored.Root} is not a recorded change, so it cannot be reverted."), stored.Root);
+        }
+
+        List<ConfigurationRevision> later = kept.FindAll(entry => entry.Number > change.Number);
+        long? gap = later.FindLast(static entry => entry.Kind == ConfigurationRevisionKind.Gap)?.Number;
+        IEnumerable<long> beforeGap = later.Select(static entry => entry.Number).Where(number => gap is null || number < gap);
+        Dictionary<ZnodePath, ZnodeContent> written = await history.ReadReplacedAsync(stored.Head, beforeGap, cancellationToken);
+        Dictionary<ZnodePath, ZnodeContent> replaced = await history.ReadReplacedAsync(stored.Head, [change.Number], cancellationToken);
+        foreach ((ZnodePath path, ZnodeContent old) in replaced)
+        {
+            if (written.TryGetValue(path, out ZnodeContent? content))
+            {
+                if (!Holds(path, content))
+                    throw Conflict(path, Invariant($"was changed again after revision {change.Number}"));
+            }
+            else if (gap is not null && !WasLastWrittenAt(path, zxid) && !IsAddedSection(path, old))
+            {
+                throw Conflict(path, Invariant($"may have been changed after revision {change.Number}, because the history has a gap"));
+            }
+        }
+
+        ConfigurationPlan plan = stored.PlanZnodes(replaced);
+        plan.DefaultMessage = Invariant($"Revert revision {change.Number}");
+        return plan;
+    }
+
+    private static CoordinationException Conflict(ZnodePath path, string reason) =>
+        new(ErrorCode.BadVersion, $"{path} {reason}. Nothing was changed. Set the keys that you want to restore, or roll back.", path);
+
+    private bool Holds(ZnodePath path, ZnodeContent content) => stored.Znodes.TryGetValue(path, out Znode? znode)
+        ? content.Data is { } data && znode.Data.Span.SequenceEqual(data)
+        : content.Data is null;
+
+    /// <summary>Every new child rewrites its parent. A revert leaves such a parent to the children that it keeps.</summary>
+    private bool IsAddedSection(ZnodePath path, ZnodeContent old) =>
+        old.Data is null && stored.Znodes.GetValueOrDefault(path) is { Data.IsEmpty: true, Stat.NumChildren: > 0 };
+
+    private bool WasLastWrittenAt(ZnodePath path, long zxid)
+    {
+        if (stored.Znodes.TryGetValue(path, out Znode? znode))
+            return znode.Stat.Mzxid == zxid;
+
+        // A deletion shows in the pzxid of the nearest ancestor that remains.
+        while (path != stored.Root && !stored.Znodes.ContainsKey(path))
+            path = path.Parent;
+        return stored.Znodes.GetValueOrDefault(path)?.Stat.Pzxid == zxid;
+    }
+}
