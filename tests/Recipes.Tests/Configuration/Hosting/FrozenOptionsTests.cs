@@ -73,7 +73,9 @@ public sealed class FrozenOptionsTests : HostFixture
         });
 
         Assert.Empty((await ChangeAsync("""{"Mail": {"Batch": 50}}""")).Warnings);
-        Assert.Equal(50, Assert.IsType<OwnOptions<Mail>>(host.Services.GetRequiredService<IOptions<Mail>>()).Value.Batch);
+
+        // On .NET 11, ValidateOnStart itself resolves the service.
+        Assert.Equal(StartFillsIOptions ? 10 : 50, Assert.IsType<OwnOptions<Mail>>(host.Services.GetRequiredService<IOptions<Mail>>()).Value.Batch);
     }
 
     [Fact]
