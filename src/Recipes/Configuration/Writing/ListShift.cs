@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Recipes;
 
