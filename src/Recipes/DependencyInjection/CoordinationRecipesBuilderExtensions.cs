@@ -4,6 +4,7 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -72,6 +73,28 @@ public static class CoordinationRecipesBuilderExtensions
         });
         builder.Services.AddSingleton(services => services.GetRequiredKeyedService<TService>(own));
         builder.Services.AddSingleton<IHostedService>(services => services.GetRequiredKeyedService<TService>(own));
+        return builder;
+    }
+
+    /// <summary>Adds a health check for the client's elected services and partitions, unless a check with the same name is registered.</summary>
+    /// <remarks>The check fails while such work keeps failing on this instance, after three exceptions in a row. It sends no request.</remarks>
+    /// <param name="builder">The builder to add to.</param>
+    /// <param name="name">The name of the check. The default is <c>background-work</c>, or <c>key:background-work</c> for a keyed client.</param>
+    /// <param name="failureStatus">The status to report when the check fails.</param>
+    /// <param name="tags">Optional tags for filtering health checks.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    public static ICoordinationBuilder AddBackgroundWorkHealthCheck(
+        this ICoordinationBuilder builder, string? name = null, HealthStatus failureStatus = HealthStatus.Degraded, IEnumerable<string>? tags = null)
+    {
+        builder.AddRecipes();
+        object? key = builder.ServiceKey;
+        string unique = name ?? builder.KeyOf("background-work");
+        builder.Services.AddHealthChecks();
+        builder.Services.Configure<HealthCheckServiceOptions>(options =>
+        {
+            if (options.Registrations.All(check => check.Name != unique))
+                options.Registrations.Add(new(unique, services => new BackgroundWorkHealthCheck(services.Recipes(key).Client), failureStatus, tags));
+        });
         return builder;
     }
 

@@ -29,6 +29,7 @@ internal sealed class RecipeMetrics
     private readonly Histogram<double>? _jobDuration;
     private readonly Histogram<double>? _jobDelay;
     private readonly Counter<long>? _jobAbandoned;
+    private readonly UpDownCounter<long>? _failing;
 
     public RecipeMetrics(IMeterFactory factory)
         : this(factory.Create(new MeterOptions(MeterName)))
@@ -63,6 +64,8 @@ internal sealed class RecipeMetrics
             "coordination.job.delay", "s", "Time from an occurrence of a scheduled job until its first attempt started.", tags: null, Durations);
         _jobAbandoned = meter.CreateCounter<long>(
             "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
+        _failing = meter.CreateUpDownCounter<long>(
+            "coordination.work.failing", "{worker}", "Number of elected services and partitions that keep failing on this instance.");
     }
 
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
@@ -91,6 +94,18 @@ internal sealed class RecipeMetrics
 
     /// <summary>Counts a scheduled run that was abandoned because its instance repeatedly crashed or lost the job's lock.</summary>
     public void JobAbandoned(string job) => Count(_jobAbandoned, Tag("coordination.job.name", job));
+
+    public void FailingChanged(string recipe, int change)
+    {
+        try
+        {
+            _failing?.Add(change, Tag("coordination.recipe", recipe));
+        }
+        catch (Exception)
+        {
+            // An exception from a diagnostic listener must not affect the recipe.
+        }
+    }
 
     private static void Record(Histogram<double>? instrument, TimeSpan elapsed, params ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {

@@ -22,4 +22,6 @@ internal static class RecipeNames
 
     /// <summary>A leadership term, in any election layout.</summary>
     public const string Latch = "latch";
+
+    public const string Partition = "partition";
 }

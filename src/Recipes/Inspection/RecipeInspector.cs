@@ -57,6 +57,14 @@ public static class RecipeInspector
         await LeaveContext.Now();
         var scan = new RecipeScan(client, options ?? new());
         await scan.RunAsync(root, cancellationToken);
-        return Recognize(scan.Relevant) with { Skipped = [.. scan.Skipped.Order()] };
+        RecipeReport report = Recognize(scan.Relevant) with { Skipped = [.. scan.Skipped.Order()] };
+        if (options is not { IncludeWork: true })
+            return report;
+
+        WorkReport work = WorkInspector.Recognize(scan.Relevant, report.Locks);
+        return report with
+        {
+            Work = new([.. work.Failures.Where(one => one.Path.IsAtOrBelow(root))], [.. work.Partitioners.Where(one => one.Path.IsAtOrBelow(root))]),
+        };
     }
 }

@@ -14,6 +14,9 @@ public sealed record RecipeReport
     /// <summary>Gets the services that have an instance.</summary>
     public IReadOnlyList<ServiceDescription> Services { get; init; } = [];
 
+    /// <summary>Gets the partitioners and the failing work. It is empty unless a scan has <see cref="RecipeScanOptions.IncludeWork"/>.</summary>
+    public WorkReport Work { get; init; } = new([], []);
+
     /// <summary>Gets the znodes that a scan had no permission to read. Under them, only registered applications were scanned.</summary>
     public IReadOnlyList<ZnodePath> Skipped { get; init; } = [];
 }

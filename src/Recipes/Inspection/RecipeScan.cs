@@ -21,6 +21,10 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         if (!root.IsRoot)
             pending.Push(QueueRecognition.KazooEntryLockOf(root));
 
+        // Failures are reported at the top of the application's chroot, which can be any ancestor.
+        for (ZnodePath path = root; options.IncludeWork && !path.IsRoot; path = path.Parent)
+            pending.Push(FailureRecord.DirectoryIn(path.Parent));
+
         // Sync first, because a lagging follower could report holders that have already released. A read-only server rejects the sync.
         try
         {
@@ -62,10 +66,10 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         try
         {
             ZnodeChildren children = await client.GetChildrenAsync(path, cancellationToken);
-            bool isWanted = QueueRecognition.IsRelevant(path, children.Stat)
+            bool isWanted = QueueRecognition.IsRelevant(path, children.Stat) || IsWork(new(path, ReadOnlyMemory<byte>.Empty, children.Stat))
                 || (options.IncludeServices && children.Stat is { NumChildren: 0, DataLength: > 0 });
             Znode? znode = isWanted ? await client.TryGetAsync(path, cancellationToken) : null;
-            return new(path, children.Names, znode is not null && RecipeInspector.IsRelevant(znode) ? znode : null);
+            return new(path, children.Names, znode is not null && (RecipeInspector.IsRelevant(znode) || IsWork(znode)) ? znode : null);
         }
         catch (ZnodeNotFoundException)
         {
@@ -77,10 +81,12 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         }
     }
 
+    private bool IsWork(Znode znode) => options.IncludeWork && WorkInspector.IsRelevant(znode);
+
     /// <summary>Returns a placeholder for an unreadable contender. Omitting it would make the next waiter look like the holder.</summary>
     private async Task<Znode?> PlaceholderAsync(ZnodePath path, CancellationToken cancellationToken)
     {
-        if (!QueueRecognition.IsRelevant(path, stat: default))
+        if (!QueueRecognition.IsRelevant(path, stat: default) && !IsWork(new(path, ReadOnlyMemory<byte>.Empty, Stat: default)))
             return null;
 
         try

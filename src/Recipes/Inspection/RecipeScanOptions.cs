@@ -9,6 +9,12 @@ public sealed record RecipeScanOptions
     /// </summary>
     public bool IncludeServices { get; init; } = true;
 
+    /// <summary>
+    /// Gets a value that indicates whether the scan fills <see cref="RecipeReport.Work"/>. It then also reads the failure reports of the
+    /// chroots above its root. The default is <see langword="false"/>.
+    /// </summary>
+    public bool IncludeWork { get; init; }
+
     /// <summary>Gets an object that receives the number of znodes scanned so far.</summary>
     public IProgress<int>? Progress { get; init; }
 }

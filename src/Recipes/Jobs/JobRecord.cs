@@ -32,6 +32,14 @@ internal sealed record JobRecord(
     /// <summary>How many attempts at the most recent scheduled run ended because their instance crashed or lost the job's lock.</summary>
     public int Losses { get; init; }
 
+    /// <summary>The last failure before the latest attempt. Releases before 0.8.0 drop it when they write the record.</summary>
+    public ScheduledJobRun? EarlierFailure { get; init; }
+
+    [JsonIgnore]
+    public ScheduledJobRun? LastFailure =>
+        Runs.FirstOrDefault(static run => run is { Outcome: ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned, Error: not Canceled })
+        ?? EarlierFailure;
+
     /// <summary>The content of the znode <c>attempts</c>, or null if only release 0.2.0 has run the job.</summary>
     [JsonIgnore]
     public JobAttempts? Attempts { get; init; }
@@ -78,7 +86,7 @@ internal sealed record JobRecord(
         Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..] && run.FencingToken == fencingToken ? run : null;
 
     public JobRecord WithNewRun(ScheduledJobRun run) =>
-        this with { Runs = [run, .. Runs.Take(MaxRuns - 1)], Losses = run.Attempt == 1 ? 0 : Losses };
+        this with { Runs = [run, .. Runs.Take(MaxRuns - 1)], Losses = run.Attempt == 1 ? 0 : Losses, EarlierFailure = LastFailure };
 
     public JobRecord WithEndedRun(ScheduledJobRun run) => this with { Runs = [run, .. Runs.Skip(1)] };
 

@@ -190,6 +190,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
             IsTriggered = record.Triggered,
             Instances = count,
             Runs = record.Runs,
+            LastFailure = record.LastFailure,
         };
     }
 }

@@ -38,6 +38,9 @@ public sealed record ScheduledJobStatus(ZnodePath Path)
     /// <summary>Gets the last ten attempts, newest first.</summary>
     public IReadOnlyList<ScheduledJobRun> Runs { get; init; } = [];
 
+    /// <summary>Gets the last attempt that failed or was abandoned, even if it is older than <see cref="Runs"/>. A cancellation does not count.</summary>
+    public ScheduledJobRun? LastFailure { get; init; }
+
     /// <summary>Gets the reason why the job cannot be read, or <see langword="null"/>. If it is set, only the path is known.</summary>
     public string? Problem { get; init; }
 }

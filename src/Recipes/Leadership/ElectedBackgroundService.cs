@@ -1,3 +1,4 @@
+using System.Reactive.Disposables;
 using Coordination.Client;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -30,7 +31,8 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
     /// <exception cref="InvalidOperationException">The service was not registered with <c>AddElectedService</c>.</exception>
     public ILeaderLatch Latch => _latch
         ?? throw new InvalidOperationException(
-            $"{GetType().Name} is not part of an election. Register it with AddElectedService<{GetType().Name}>(path).");
+            $"{GetType().Name} is not part of an election. Register it with AddElectedService<{GetType().Name}>(path). "
+            + $"In a unit test, run it with {nameof(TestLeaderTerm)}.");
 
     /// <summary>Runs the leader's work for one term.</summary>
     /// <param name="term">The current term. Use it to guard transactions, or pass its fencing token to the protected resource.</param>
@@ -111,6 +113,8 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         _options = options;
     }
 
+    internal Task ExecuteForTestAsync(LeaderTerm term, CancellationToken stoppingToken) => ExecuteAsync(term, stoppingToken);
+
     private async Task StopLoopAsync(CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
@@ -146,13 +150,17 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
 
     private async Task RunAsync()
     {
+        using FailureTracker failures = _latch!.CreateFailureTracker();
+        using var successors = new SerialDisposable();
         try
         {
             await using IAsyncEnumerator<LeaderTerm> terms = Latch.TermsAsync(_stop.Token).GetAsyncEnumerator(_stop.Token);
             while (await NextTermAsync(terms) is { } term)
             {
-                await RunTermAsync(term);
+                successors.Disposable = null;
+                await RunTermAsync(term, failures);
                 await term.DisposeAsync();
+                successors.Disposable = failures.WatchSuccessors(Latch);
                 await Task.Delay(_options.RestartDelay, _time, _stop.Token);
             }
         }
@@ -166,7 +174,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
     }
 
-    private async Task RunTermAsync(LatchTerm term)
+    private async Task RunTermAsync(LatchTerm term, FailureTracker failures)
     {
         // Do not dispose this token source, because the timer may fire while the term ends.
         var elapsed = new CancellationTokenSource();
@@ -176,7 +184,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         await using CancellationTokenRegistration end = term.EndRequestedToken.UnsafeRegister(_ => BeginGrace(grace), state: null);
         try
         {
-            await ExecuteAsync(term, ends.Token);
+            await failures.RunAsync(FailureTracker.Term, () => ExecuteAsync(term, ends.Token), term.HandleLostToken, term.EndRequestedToken);
             if (_options.RunOncePerTerm)
             {
                 using var over = CancellationTokenSource.CreateLinkedTokenSource(ends.Token, term.EndRequestedToken);

@@ -49,6 +49,8 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     public IObservable<LeadershipChange> Changes => _changes;
 
+    public FailureTracker CreateFailureTracker() => new(_context, RecipeNames.Latch, _queue.Path, ParticipantId);
+
     public async ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_disposedToken.IsCancellationRequested, this);

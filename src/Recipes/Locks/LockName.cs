@@ -24,6 +24,10 @@ internal static class LockName
         return path;
     }
 
+    /// <summary>Reverses <see cref="ToPath"/>.</summary>
+    public static string FromPath(ZnodePath basePath, ZnodePath path) => string.Join(
+        '/', path.Value[basePath.Value.Length..].TrimStart('/').Split('/').Select(static level => level == "%" ? "" : Uri.UnescapeDataString(level)));
+
     /// <summary>Whether a lock name has a leading, trailing or doubled slash, which changes the path that the name maps to.</summary>
     public static bool HasExtraSlash(string name) =>
         name.StartsWith('/') || name.EndsWith('/') || name.Contains("//", StringComparison.Ordinal);

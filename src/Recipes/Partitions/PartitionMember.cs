@@ -26,6 +26,11 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
         ? Encoding.ASCII.GetString(data.Slice(Marker.Length, PartitionSet.DigestLength))
         : Unknown;
 
+    public static bool HasMarker(ReadOnlySpan<byte> data) => data.StartsWith(Marker) && data.Length > Marker.Length + PartitionSet.DigestLength;
+
+    public static string IdentityIn(ReadOnlySpan<byte> data) =>
+        Encoding.UTF8.GetString(HasMarker(data) ? data[(Marker.Length + PartitionSet.DigestLength + 1)..] : data);
+
     /// <summary>Marks a digest, so that the group hashes. The rest of it still tells sets apart.</summary>
     public static string AsHashing(string digest) => $"-{digest[1..]}";
 

@@ -1,3 +1,4 @@
+using System.Reactive.Disposables;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -5,14 +6,16 @@ namespace Coordination.Recipes;
 
 /// <summary>Runs the application's work under a partition's lock, and restarts it while the partition is assigned to this member.</summary>
 internal sealed class PartitionRunner(
-    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work, Action quotaFull)
+    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work, Action quotaFull,
+    FailureTracker failures)
 {
     private readonly LockOptions _lockOptions = new LockOptions { Identity = options.Identity, Policy = options.Policy }.AsPart();
     private readonly Backoff _restart = new(options.RestartDelay, options.MaxRestartDelay);
 
     public async Task RunAsync(string name, CancellationToken ended)
     {
-        var guard = new DistributedLock(context, name, LockName.ToPath(path / "partitions", name), _lockOptions);
+        var guard = new DistributedLock(context, name, LockName.ToPath(path / Partitioner.LocksName, name), _lockOptions);
+        using IDisposable assigned = Disposable.Create(name, failures.Forget);
         TimeSpan backoff = TimeSpan.Zero;
         while (!ended.IsCancellationRequested)
         {
@@ -46,7 +49,11 @@ internal sealed class PartitionRunner(
         var partition = new Partition(name, hold) { EndRequestedToken = ending.Token };
         try
         {
-            await (options.GracePeriod > TimeSpan.Zero ? WorkWithGraceAsync(partition, ended) : work(partition, ending.Token));
+            await failures.RunAsync(
+                name,
+                () => options.GracePeriod > TimeSpan.Zero ? WorkWithGraceAsync(partition, ended) : work(partition, ending.Token),
+                hold.HandleLostToken,
+                ended);
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested || hold.HandleLostToken.IsCancellationRequested)
         {

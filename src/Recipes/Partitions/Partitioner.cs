@@ -12,6 +12,8 @@ namespace Coordination.Recipes;
 internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObservable<IEnumerable<string>> source, PartitionedServiceOptions options)
     : IPartitioner
 {
+    public const string LocksName = "partitions";
+
     private readonly Group _group = new(context, path / PartitionGroupView.GroupName);
 
     public Partitioner(RecipeContext context, ZnodePath path, IEnumerable<string> partitions, LockOptions options)
@@ -30,10 +32,12 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
     {
         ArgumentNullException.ThrowIfNull(work);
         await LeaveContext.Now();
-        var member = new PartitionMember(context, _group, options.Identity ?? RecipeContext.DefaultIdentity);
+        string identity = options.Identity ?? RecipeContext.DefaultIdentity;
+        using var failures = new FailureTracker(context, RecipeNames.Partition, path, identity);
+        var member = new PartitionMember(context, _group, identity);
         var ownership = new PartitionOwnership(member.Id);
         var keeper = new AssignmentKeeper(context, _group, member);
-        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, keeper.OnQuotaFull).RunAsync);
+        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, keeper.OnQuotaFull, failures).RunAsync);
         using var hashing = new HashingReport(context, _group.Path);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task keeping = keeper.RunAsync(stop.Token);

@@ -26,6 +26,9 @@ internal sealed class ClientState
 
     public ConcurrentDictionary<Task, ZnodePath> PendingRemovals { get; } = new();
 
+    /// <summary>The running recipes whose work has been failing at some time, with their paths.</summary>
+    public ConcurrentDictionary<FailureTracker, ZnodePath> FailureTrackers { get; } = new();
+
     /// <summary>ZooKeeper before 3.7 closes the connection when a client asks for its identity, so such a client asks only once.</summary>
     public bool ServerLacksWhoAmI { get; set; }
 

@@ -42,6 +42,8 @@ public sealed class SemaphoreOnApacheTests(ApacheFixture apache) : SemaphoreCont
 public sealed class PartitionerOnApacheTests(ApacheFixture apache) : PartitionerContract(new ApacheRecipeFixture(apache));
 
 [Trait("Category", "Gate")]
+public sealed class FailureReportOnApacheTests(ApacheFixture apache) : FailureReportContract(new ApacheRecipeFixture(apache));
+
 public sealed class PartitionSharingOnApacheTests(ApacheFixture apache) : PartitionSharingContract(new ApacheRecipeFixture(apache));
 
 [Trait("Category", "Gate")]

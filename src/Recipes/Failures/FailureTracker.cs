@@ -1,0 +1,119 @@
+using System.Reactive.Disposables;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Decides whether the work of one elected service or partitioner keeps failing on this instance.</summary>
+/// <remarks>Failures are counted in a row and not per period, because each run may first wait for a long timeout.</remarks>
+/// <param name="recipe"><see cref="RecipeNames.Latch"/> or <see cref="RecipeNames.Partition"/>.</param>
+internal sealed class FailureTracker(RecipeContext context, string recipe, ZnodePath path, string instance) : IDisposable
+{
+    public const int Threshold = 3;
+
+    /// <summary>The name of an elected service's only work. No partition can have it.</summary>
+    public const string Term = "";
+
+    /// <summary>How long a run must last to end a streak.</summary>
+    public static readonly TimeSpan Recovery = TimeSpan.FromMinutes(5);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Streak> _streaks = new(StringComparer.Ordinal);
+    private FailureReporter? _reporter;
+
+    /// <summary>Runs the work once, and records how it ends. Its exception is passed on.</summary>
+    public async Task RunAsync(string name, Func<Task> work, CancellationToken lost, CancellationToken endRequested)
+    {
+        using ITimer? recovery = CreateRecoveryTimer(name, Recovery);
+        Exception? failure = null;
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (!endRequested.IsCancellationRequested)
+        {
+            // Database drivers report a cancellation with their own exception types, so the token decides and not the type.
+            failure = e;
+            throw;
+        }
+        finally
+        {
+            // A run that has lost its lock proves nothing either way.
+            if (!lost.IsCancellationRequested)
+                Update(name, streak => failure is null ? null : Extend(streak, name, failure));
+        }
+    }
+
+    /// <summary>Ends the streak of an elected service if one leader lasts. Dispose the result before this instance leads again.</summary>
+    public IDisposable? WatchSuccessors(ILeaderLatch latch)
+    {
+        if (CreateRecoveryTimer(Term, Timeout.InfiniteTimeSpan) is not { } timer)
+            return null;
+
+        IDisposable watch = latch.ObserveLeader().Subscribe(
+            view => Restart(view is { Leader: not null, Freshness: not Freshness.Suspended }), _ => Restart(hasLeader: false));
+        return new CompositeDisposable(watch, timer);
+
+        void Restart(bool hasLeader) => timer.Change(hasLeader ? Recovery : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public void Forget(string name) => Update(name, static _ => null);
+
+    /// <summary>Returns the work that keeps failing, oldest first, or null if there is none.</summary>
+    public FailureRecord? Describe()
+    {
+        FailureEntry[] failing;
+        lock (_gate)
+            failing = [.. _streaks.Values.Select(static streak => streak.Reported).OfType<FailureEntry>()];
+        return failing.Length == 0 ? null : new(path.Value, instance, failing.Length, [.. failing.OrderBy(static entry => entry.Since)]);
+    }
+
+    /// <summary>Withdraws the report in the background. Call it after the last run.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            foreach (string name in _streaks.Keys.ToArray())
+                Forget(name);
+            _reporter?.Complete();
+            ClientState.Of(context.Client).FailureTrackers.TryRemove(this, out _);
+        }
+    }
+
+    private Streak Extend(Streak? streak, string name, Exception failure) => new(
+        Math.Min(Threshold, (streak?.Length ?? 0) + 1),
+        new(name, failure.GetType().ToString(), streak?.Latest.Since ?? context.Time.GetUtcNow()));
+
+    /// <summary>Returns null without a streak. A timer that fires late leaves a newer failure alone.</summary>
+    private ITimer? CreateRecoveryTimer(string name, TimeSpan dueTime)
+    {
+        Streak? known;
+        lock (_gate)
+            known = _streaks.GetValueOrDefault(name);
+        return known is null ? null : context.Time.CreateTimer(
+            _ => Update(name, streak => ReferenceEquals(streak, known) ? null : streak), state: null, dueTime, Timeout.InfiniteTimeSpan);
+    }
+
+    private void Update(string name, Func<Streak?, Streak?> change)
+    {
+        lock (_gate)
+        {
+            _streaks.Remove(name, out Streak? before);
+            Streak? after = change(before);
+            if (after is not null)
+                _streaks.Add(name, after);
+            if (before?.Reported == after?.Reported)
+                return;
+
+            context.Metrics.FailingChanged(recipe, (after?.Reported is null ? 0 : 1) - (before?.Reported is null ? 0 : 1));
+            ClientState.Of(context.Client).FailureTrackers.TryAdd(this, path);
+            _reporter ??= FailureReporter.Start(context, path, Describe);
+            _reporter.Wake();
+        }
+    }
+
+    private sealed record Streak(int Length, FailureEntry Latest)
+    {
+        public FailureEntry? Reported => Length >= Threshold ? Latest : null;
+    }
+}

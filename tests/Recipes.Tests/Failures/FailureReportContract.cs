@@ -1,0 +1,156 @@
+using System.Diagnostics.Metrics;
+using Coordination.Client;
+using Coordination.Recipes.Inspection;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContract(fixture)
+{
+    private const string Directory = "/:config-status/failing-work";
+
+    private readonly ObservedTimeProvider _time = new();
+    private readonly FakeLogger _log = new();
+
+    private RecipeContext Context => new(_one, _log, RecipeMetrics.None, _time);
+
+    [Fact]
+    public async Task Failing_work_is_reported_without_its_message_until_it_returns()
+    {
+        await using WorkInstance instance = await WorkInstance.StartAsync(_one, "web-1");
+
+        await RecipeFixture.UntilAsync(async () => await ReadAsync() is [{ Count: 1 }, { Count: 10 }], "both recipes report");
+
+        HealthReportEntry health = await instance.CheckAsync();
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("/workers/tenants has been failing in 10 of its partitions", health.Description, StringComparison.Ordinal);
+        WorkReport work = (await RecipeInspector.ScanAsync(_two, "/workers", new() { IncludeWork = true })).Work;
+        Assert.Equal(new PartitionerInstance("web-1", _one.Session.Id, 20, 10), Assert.Single(Assert.Single(work.Partitioners).Instances));
+        Assert.Equal(WorkInstance.Tenants, Assert.Single(work.Failures).Path.Value);
+        foreach (string name in await RecipeFixture.ChildrenAsync(_two, Directory))
+            Assert.Equal(-1, (await _two.TryGetAsync($"{Directory}/{name}"))!.Data.Span.IndexOf("hunter2"u8));
+        Assert.Empty(await ConfigurationLocator.GetReportedRootsAsync(_two, "/"));
+        Assert.Empty(await ConfigurationRollout.GetInstancesAsync(_two, "/"));
+
+        using var failing = new MetricCollector<long>(
+            instance.Services.GetRequiredService<IMeterFactory>(), CoordinationDiagnostics.MeterName, "coordination.work.failing");
+        instance.Repair();
+
+        await RecipeFixture.UntilChildrenAsync(_two, Directory, 0);
+        Assert.Equal(HealthStatus.Healthy, (await instance.CheckAsync()).Status);
+        Assert.Equal(-11, failing.GetMeasurementSnapshot().Sum(static change => change.Value));
+    }
+
+    [Fact]
+    public async Task Slow_failures_count_and_a_long_run_ends_the_streak()
+    {
+        using FailureTracker tracker = NewTracker();
+        DateTimeOffset first = _time.GetUtcNow().AddSeconds(100);
+        await FailAsync(tracker, "a", times: 3, TimeSpan.FromSeconds(100));
+        Assert.Equal(new FailureEntry("a", typeof(TaskCanceledException).FullName!, first), Assert.Single(tracker.Describe()!.Failures));
+
+        await FailAsync(tracker, "a", times: 1, FailureTracker.Recovery);
+
+        Assert.Null(tracker.Describe());
+    }
+
+    [Fact]
+    public async Task Occasional_failures_lost_locks_and_requested_ends_write_nothing()
+    {
+        using FailureTracker tracker = NewTracker();
+        var canceled = new CancellationToken(canceled: true);
+        for (int i = 0; i < 5; i++)
+        {
+            await FailAsync(tracker, "flaky", times: 2);
+            await tracker.RunAsync("flaky", static () => Task.CompletedTask, default, default);
+            await Assert.ThrowsAsync<IOException>(() => tracker.RunAsync("lost", static () => throw new IOException(), canceled, default));
+            await Assert.ThrowsAsync<IOException>(() => tracker.RunAsync("moved", static () => throw new IOException(), default, canceled));
+        }
+
+        Assert.Empty(ClientState.Of(_one).FailureTrackers);
+        Assert.Null(await _one.ExistsAsync("/:config-status"));
+    }
+
+    [Fact]
+    public async Task A_lasting_successor_clears_the_report_of_an_elected_service()
+    {
+        var options = new ElectedServiceOptions { RestartDelay = TimeSpan.FromSeconds(7) };
+        await using var service = new Thrower();
+        service.Attach(new LeaderLatch(Context, "/leaders/a", options), _log, _time, options);
+        await service.StartAsync(default);
+        await _time.AdvanceToTimerAsync(options.RestartDelay);
+        await _time.AdvanceToTimerAsync(options.RestartDelay);
+        await RecipeFixture.UntilChildrenAsync(_two, Directory, 1);
+
+        await using var successor = new LeaderLatch(RecipeContext.Of(_two), "/leaders/a", options);
+        await using LeaderTerm term = await successor.WaitForLeadershipAsync();
+        await _time.AdvanceToTimerAsync(FailureTracker.Recovery);
+
+        await AdvanceUntilAsync(static reports => reports.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_report_stays_small_returns_in_a_new_session_and_ends_with_its_recipe()
+    {
+        using (FailureTracker tracker = NewTracker())
+        {
+            for (int i = 0; i < 1000; i++)
+                await FailAsync(tracker, new string('é', 1000 - i), times: 3);
+            await AdvanceUntilAsync(static reports => reports is [{ Count: 1000 }]);
+            long session = _one.Session.Id;
+
+            await Fixture.EndSessionAsync(_one);
+
+            await AdvanceUntilAsync(reports => reports is [{ Count: 1000 } report] && report.SessionId != session);
+        }
+
+        await AdvanceUntilAsync(static reports => reports.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_refused_report_is_logged_once_and_retried()
+    {
+        await _one.CreateAsync("/:config-status", default, new() { Acl = Protocol.Acl.ReadOnly });
+        using FailureTracker tracker = NewTracker();
+        await FailAsync(tracker, "a", times: 3);
+        await _time.AdvanceToTimerAsync(FailureReporter.RefusalDelay);
+        await _time.WaitForTimerAsync(FailureReporter.RefusalDelay);
+
+        await _one.DeleteAsync("/:config-status");
+        _time.Advance(FailureReporter.RefusalDelay);
+
+        await RecipeFixture.UntilChildrenAsync(_two, Directory, 1);
+        Assert.Equal(LogLevel.Warning, Assert.Single(_log.Collector.GetSnapshot()).Level);
+    }
+
+    private FailureTracker NewTracker() => new(Context, RecipeNames.Partition, "/workers", "web-1");
+
+    private Task<IReadOnlyList<FailureReport>> ReadAsync() => WorkInspector.ReadFailuresAsync(_two, "/");
+
+    private Task AdvanceUntilAsync(Func<IReadOnlyList<FailureReport>, bool> condition) =>
+        _time.AdvanceUntilAsync(RecipeFixture.UntilAsync(async () => condition(await ReadAsync()), "the reports change"), FailureReporter.Interval);
+
+    private async Task FailAsync(FailureTracker tracker, string name, int times, TimeSpan after = default)
+    {
+        for (int i = 0; i < times; i++)
+            await Assert.ThrowsAsync<TaskCanceledException>(() => tracker.RunAsync(name, TimeOutAsync, default, default));
+
+        Task TimeOutAsync()
+        {
+            _time.Advance(after);
+            throw new TaskCanceledException();
+        }
+    }
+
+    private sealed class Thrower : ElectedBackgroundService
+    {
+        protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken) => throw new IOException();
+    }
+}
+
+public sealed class FailureReportOnEmbeddedServerTests() : FailureReportContract(new EmbeddedFixture());
