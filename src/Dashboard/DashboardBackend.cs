@@ -50,6 +50,7 @@ internal sealed class DashboardBackend
             ["applications"] = (_, token) => applications.ListAsync(token),
             ["locks"] = (request, token) => recipes.QueuesAsync(request, elections: false, token),
             ["elections"] = (request, token) => recipes.QueuesAsync(request, elections: true, token),
+            ["partitions"] = new PartitionViews(scans).ReadAsync,
             ["services"] = recipes.ServicesAsync,
             ["configuration"] = searches.ConfigurationAsync,
             ["jobs"] = new JobViews(applications, options.JobsPath).JobsAsync,

@@ -47,7 +47,7 @@ internal sealed class BreakLockCommand : CliCommand
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         LockContender[] holders = await FindHoldersAsync(client, path, cancellationToken);
         if (holders.Length == 0)
-            throw NotHeld(path, call.Get(_path));
+            throw NotHeld(path, call.Get(_path), await ApplicationHint.ForAsync(client, path, cancellationToken));
 
         LockContender holder = Choose(call, path, holders, token);
         Show(call, holder);
@@ -99,10 +99,10 @@ internal sealed class BreakLockCommand : CliCommand
 
     private static void Show(Invocation call, LockContender holder) => call.Output.Note($"Holder: {string.Join(", ", ContenderFormat.Lines(holder))}");
 
-    private static CliException NotHeld(ZnodePath path, string given)
+    private static CliException NotHeld(ZnodePath path, string given, string applicationHint)
     {
         string hint = given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /locks/{given}." : "";
-        return new(ExitCodes.NotFound, $"No lock is held at {path}.{hint} 'coordination locks' shows the paths of those that are held.");
+        return new(ExitCodes.NotFound, $"No lock is held at {path}.{hint}{applicationHint} 'coordination locks' shows the paths of those that are held.");
     }
 
     private static CliException Gone(ZnodePath path, long token) =>

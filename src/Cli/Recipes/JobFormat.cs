@@ -28,6 +28,7 @@ internal static class JobFormat
         $"Next run:   {Time(job.NextRun) ?? "none"}",
         .. job.PendingRuns.Select(static run =>
             Invariant($"Waiting:    attempt {run.Attempt} for {Time(run.ScheduledTime)}, due {Time(run.RetryTime) ?? "now"}")),
+        .. FailureLines(job.LastFailure),
     ];
 
     public static object Json(ScheduledJobStatus job) => new
@@ -44,19 +45,28 @@ internal static class JobFormat
         Pending = job.PendingRuns.Select(static run => new { Scheduled = Time(run.ScheduledTime), run.Attempt, RetryAt = Time(run.RetryTime) }),
         job.Instances,
         job.Problem,
-        Runs = job.Runs.Select(static run => new
-        {
-            Scheduled = Time(run.ScheduledTime),
-            run.Attempt,
-            Manual = run.IsManual,
-            Started = Time(run.StartTime),
-            DurationMs = run.Duration?.TotalMilliseconds,
-            run.Outcome,
-            run.Error,
-            run.Instance,
-            FencingToken = run.FencingToken.ToString(CultureInfo.InvariantCulture),
-        }),
+        Runs = job.Runs.Select(RunJson),
+        LastFailure = job.LastFailure is { } failure ? RunJson(failure) : null,
     };
+
+    private static object RunJson(ScheduledJobRun run) => new
+    {
+        Scheduled = Time(run.ScheduledTime),
+        run.Attempt,
+        Manual = run.IsManual,
+        Started = Time(run.StartTime),
+        DurationMs = run.Duration?.TotalMilliseconds,
+        run.Outcome,
+        run.Error,
+        run.Instance,
+        FencingToken = run.FencingToken.ToString(CultureInfo.InvariantCulture),
+    };
+
+    private static string[] FailureLines(ScheduledJobRun? run) => run is null ? [] :
+    [
+        Invariant($"Last failure: attempt {run.Attempt} for {Time(run.ScheduledTime)} on {run.Instance}"),
+        $"  {run.Error ?? run.Outcome.ToString()}",
+    ];
 
     private static string?[] Cells(ScheduledJobRun run) =>
         [Time(run.StartTime), run.Outcome.ToString().ToLowerInvariant(), run.Duration is { } took ? Formats.Duration(took) : null, run.Error];

@@ -13,7 +13,7 @@ internal sealed class LocksCommand() : ScanCommand(
 
     protected override string Subject => "locks are held";
 
-    protected override Listing List(RecipeReport report) => new(
+    protected override Listing List(Invocation call, RecipeReport report) => new(
         report.Locks.Select(static found => new
         {
             found.Path,

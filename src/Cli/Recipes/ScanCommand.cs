@@ -26,6 +26,8 @@ internal abstract class ScanCommand : CliCommand
 
     protected virtual bool NeedsServices => false;
 
+    protected virtual bool NeedsWork => false;
+
     public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         ZnodePath root = call.ResolvePath(call.Get(_path) ?? "/");
@@ -33,11 +35,12 @@ internal abstract class ScanCommand : CliCommand
         RecipeReport report;
         using (ProgressLine line = call.Output.Progress("Searching"))
         {
-            var options = new RecipeScanOptions { IncludeServices = NeedsServices, Progress = new Progress<int>(count => line.Done = count) };
+            var progress = new Progress<int>(count => line.Done = count);
+            var options = new RecipeScanOptions { IncludeServices = NeedsServices, IncludeWork = NeedsWork, Progress = progress };
             report = await RecipeInspector.ScanAsync(client, root, options, cancellationToken);
         }
 
-        if (report.Skipped.Contains(root) && report is { Locks: [], Elections: [], Services: [] })
+        if (report.Skipped.Contains(root) && report is { Locks: [], Elections: [], Services: [], Work: { Failures: [], Partitioners: [] } })
             throw new AccessDeniedException(root);
         if (NeedsServices)
             report = await WithSharedServicesAsync(call, root, report, cancellationToken);
@@ -47,21 +50,29 @@ internal abstract class ScanCommand : CliCommand
                 + string.Join(", ", report.Skipped.Take(MaxSkippedNames)) + (report.Skipped.Count > MaxSkippedNames ? ", ..." : ""));
         }
 
-        Listing listing = List(report);
+        Print(call, root, report);
+        return ExitCodes.Success;
+    }
+
+    protected abstract Listing List(Invocation call, RecipeReport report);
+
+    private void Print(Invocation call, ZnodePath root, RecipeReport report)
+    {
+        Listing listing = List(call, report);
         if (call.Json)
             call.Output.Json(listing.Json);
         else if (listing.Rows.Count > 0 && call.Terminal.IsOutputTerminal && listing.ForTerminal is { } lines)
             call.Output.Lines(lines);
         else if (listing.Rows.Count > 0)
             call.Output.Table(listing.Headers, listing.Rows);
-        else if (report.Skipped.Count > 0)
+        else if (listing.Text.Count == 0 && report.Skipped.Count > 0)
             call.Output.Note($"No {Subject} in the znodes that you may read under {root}.");
-        else
+        else if (listing.Text.Count == 0)
             call.Output.Note($"No {Subject} under {root}.{NameHint(call.Get(_path))}");
-        return ExitCodes.Success;
-    }
 
-    protected abstract Listing List(RecipeReport report);
+        if (!call.Json)
+            call.Output.Lines(listing.Text);
+    }
 
     /// <summary>Lists each shared instance once. A scan of a whole chroot also gets the shared services, which are outside it.</summary>
     private static async Task<RecipeReport> WithSharedServicesAsync(
@@ -82,12 +93,15 @@ internal abstract class ScanCommand : CliCommand
     /// Returns a hint if the argument looks like a name instead of a znode path. Without the hint, a user who passed a lock's name could
     /// conclude from the empty result that the lock is free.
     /// </summary>
-    private string NameHint(string? given) =>
+    protected virtual string NameHint(string? given) =>
         given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
 
     protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows)
     {
         /// <summary>The lines to show on a terminal instead of the table, or null.</summary>
         public IEnumerable<string>? ForTerminal { get; init; }
+
+        /// <summary>The lines to show after the table, even if that has no rows.</summary>
+        public IReadOnlyList<string> Text { get; init; } = [];
     }
 }

@@ -10,7 +10,7 @@ internal sealed class ServicesCommand() : ScanCommand(
 
     protected override bool NeedsServices => true;
 
-    protected override Listing List(RecipeReport report) => new(
+    protected override Listing List(Invocation call, RecipeReport report) => new(
         report.Services.Select(static service => new { service.Name, service.Path, Instances = service.Instances.Select(Json) }),
         ["Service", "Instance", "Address", "State", "Age", "Path", "Process"],
         [.. report.Services.SelectMany(static service => service.Instances, Row)]);

@@ -10,10 +10,16 @@ namespace Coordination.Dashboard;
 /// </summary>
 internal sealed class ApplicationMap(ICoordinationClient client, ZnodePath jobsPath)
 {
+    private readonly HashSet<ZnodePath> _partitionerParts = [];
+
     public SortedSet<ZnodePath> Chroots { get; } = [];
 
     /// <summary>The znodes whose children may be jobs. They need not exist.</summary>
     public SortedSet<ZnodePath> JobParents { get; } = [];
+
+    /// <summary>The znodes that have the two children of a partitioner.</summary>
+    public IEnumerable<ZnodePath> Partitioners =>
+        _partitionerParts.CountBy(static part => part.Parent).Where(static parent => parent.Value == 2).Select(static parent => parent.Key).Order();
 
     /// <summary>Returns the full path of a znode that a client with the chroot sees at <paramref name="path"/>.</summary>
     public static ZnodePath Join(ZnodePath chroot, ZnodePath path) => path.IsRoot ? chroot : chroot / path.Value[1..];
@@ -44,6 +50,9 @@ internal sealed class ApplicationMap(ICoordinationClient client, ZnodePath jobsP
     {
         if (path.IsRoot || path.Parent.IsRoot || IsSystem(path))
             return;
+
+        if (path.Name is "members" or "partitions")
+            _partitionerParts.Add(path);
 
         if (path.Name == ":config-status")
         {

@@ -40,10 +40,15 @@ function card(job, root, canWrite, now) {
             job.instances > 0 ? count(job.instances, 'instance') : badge('No instances', 'bad')),
         job.pending.map(run => h('p', null, badge(run.retry == null ? 'Rerun waiting' : 'Retry waiting', 'info'),
             ` Attempt ${run.attempt} for `, time(run.scheduled), run.retry != null && [' is due at ', time(run.retry)])),
+        job.lastFailure && lastFailure(job, job.lastFailure),
         job.runs.length > 0 && runs(job, canWrite));
 }
 
 const time = value => h('time', { datetime: new Date(value).toISOString() }, new Date(value).toLocaleString());
+
+const lastFailure = (job, { started, instance, error }) => h('p', { key: 'failure' },
+    h('a', { href: link('jobs', { item: job.name, path: job.path }) }, 'Last failure'), ' ', time(started), ' on ', processLabel({ identity: instance }),
+    error && [': ', text(error, 400)]);
 
 const runs = (job, canWrite) => table('Runs', [['Scheduled', 'w20'], ['Outcome'], ['Instance', 'w20'], ['Started', 'number w15'], ['Duration', 'number w12']],
     job.runs.map(run => ({

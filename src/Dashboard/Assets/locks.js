@@ -1,8 +1,9 @@
-import { h } from './dom.js';
-import { confirm, note } from './editor.js';
-import { age, number, text } from './format.js';
+import { write } from './api.js';
+import { h, update } from './dom.js';
+import { confirm, note, openDialog } from './editor.js';
+import { age, count, number, text } from './format.js';
 import { amended, link } from './route.js';
-import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
+import { badge, button, filter, muted, nothing, pager, processLabel, summary, table, title, toast } from './widgets.js';
 
 const kinds = { Mutex: 'mutex', ReaderWriterLock: 'reader-writer', Semaphore: 'semaphore', Election: 'latch' };
 const namings = { Kazoo: 'kazoo', Medallion: 'DistributedLock' };
@@ -25,12 +26,15 @@ const view = words => ({ path, sort }) => ({
     heading: () => path
         ? title(text(path), ['The queue of this ', words.noun, '. ', h('a', { href: link('znodes', { path }) }, 'Show its znodes')])
         : title(words.title, [words.description, words.advice && ` ${words.advice}`], filter(`Filter by path or ${words.member}`)),
-    render: ({ scan, list }, { canWrite }) => [
-        h('div', { class: 'bar', key: 'bar' }, summary(list.total, path ? words.member : words.noun, scan), !path && orders(sort)),
+    render: ({ scan, list, failures, partitioners }, { canWrite }) => [
+        failures.length > 0 && failing(failures),
+        (list.total > 0 || failures.length === 0)
+            && h('div', { class: 'bar', key: 'bar' }, summary(list.total, path ? words.member : words.noun, scan), !path && orders(sort)),
         list.total > 0
-            ? h('div', { class: 'card', key: 'list' }, (path ? queue : overview)(list, words, canWrite && words === lockWords, path))
-            : nothing(scan, path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
+            ? h('div', { class: 'card', key: 'list' }, (path ? queue : overview)(list, words, canWrite, path))
+            : failures.length + partitioners.length === 0 && nothing(scan, path ? `No ${words.member}s` : `No ${words.noun}s found`, words.hint),
         pager(list),
+        partitioners.length > 0 && grouped(partitioners),
     ],
 });
 
@@ -40,6 +44,21 @@ export const elections = view(electionWords);
 const orders = current => h('nav', { class: 'chips', key: 'orders', 'aria-label': 'Sort by' }, muted('Sort by'),
     [['Path', undefined], ['Most waiters', 'waiters'], ['Oldest', 'age']].map(([label, sort]) =>
         h('a', { href: amended({ sort, page: null }), 'aria-current': sort === current && 'true' }, label)));
+
+const failing = failures => h('section', { class: 'card', key: 'failures' },
+    h('header', null, h('h2', null, 'Failing elected services'), muted("Each instance's log has the exception's message.")),
+    table('Failures', [['Election', 'w30'], ['Instance', 'w20'], ['Exception'], ['Duration', 'number w12']], failures.map(failure => ({
+        key: `${failure.path} ${failure.identity}`,
+        cells: [
+            h('a', { class: 'name', href: link('elections', { path: failure.path }) }, text(failure.path)),
+            processLabel(failure),
+            [badge('Failing', 'dot bad'), ' ', h('code', null, text(failure.exception))],
+            age(failure.since),
+        ],
+    }))));
+
+const grouped = partitioners => h('div', { class: 'card', key: 'partitioners' }, partitioners.map(({ path, locks }) =>
+    h('p', { key: path }, h('a', { class: 'name', href: link('partitions', { path }) }, text(path)), ` has ${count(locks, 'partition lock')}.`)));
 
 const asked = contender => contender.isAsked && [' ', badge('asked to release', 'warn')];
 
@@ -68,7 +87,32 @@ const breakLock = (holder, lock) => holder.canBreak && h('button', {
     ], { label: 'Break the lock', name: 'break', body: { path: holder.path, created: holder.token }, done: 'The holder was removed.' }),
 }, 'Break');
 
-const actions = (holder, lock) => h('div', { class: 'holder-actions' }, ask(holder, lock), breakLock(holder, lock));
+function confirmHandover(leader, election) {
+    const notes = h('div', { role: 'alert' });
+    const send = async ({ target }) => {
+        target.disabled = true;
+        update(notes, note('info', 'Waiting for the new leader.'));
+        try {
+            const reply = await write('handover', { path: leader.path, created: leader.token });
+            dialog.close();
+            toast(`The new leader is ${reply.leader}.`);
+            dispatchEvent(new Event('written'));
+        } catch (error) {
+            target.disabled = false;
+            if (dialog.open) update(notes, note('bad', error.message));
+            else toast(error.message);
+        }
+    };
+    const close = button('Close', () => dialog.close());
+    const dialog = openDialog('Hand over', election,
+        h('p', null, 'This asks ', processLabel(leader), ' to finish its work and resign. The next participant in line takes over.'), notes,
+        h('footer', null, close, button('Request handover', send, 'danger')));
+    close.focus();
+}
+
+const actions = (holder, path, words) => h('div', { class: 'holder-actions' }, words === lockWords
+    ? [ask(holder, path), breakLock(holder, path)]
+    : holder.isHolder && holder.token && button('Hand over', () => confirmHandover(holder, path)));
 
 const actionColumn = canWrite => canWrite ? [['', 'number ask']] : [];
 
@@ -102,7 +146,7 @@ function overview(list, words, canWrite) {
                 item.waiterCount === 0
                     ? muted('None')
                     : [lines(item.waiters, waiter => h('span', { class: 'waiter' }, processLabel(waiter), mode(waiter))), more(item.waiterCount, item.waiters)],
-                ...canWrite ? [item.holderCount === 1 ? actions(item.holders[0], item.path) : item.holders.some(holder => holder.canBreak)
+                ...canWrite ? [item.holderCount === 1 ? actions(item.holders[0], item.path, words) : item.holders.some(holder => holder.canBreak)
                     && h('a', { href: link(words.page, { path: item.path }) }, 'Choose a holder')] : [],
             ],
         };
@@ -120,7 +164,7 @@ function queue(list, words, canWrite, lock) {
             age(contender.since),
             token(contender),
             contender.session ? h('code', null, contender.session) : '–',
-            ...canWrite ? [actions(contender, lock)] : [],
+            ...canWrite ? [actions(contender, lock, words)] : [],
         ],
     })));
 }

@@ -4,7 +4,10 @@ import { age, count, number, text } from './format.js';
 import { link } from './route.js';
 import { badge, muted, table, title } from './widgets.js';
 
-const names = { ensemble: 'Ensemble', locks: 'Locks', services: 'Services', jobs: 'Jobs', configuration: 'Configuration' };
+const names = {
+    ensemble: 'Ensemble', locks: 'Locks', elections: 'Elections', partitions: 'Partitions', services: 'Services', jobs: 'Jobs',
+    configuration: 'Configuration',
+};
 
 export const overview = () => ({
     source: 'overview',
@@ -18,6 +21,8 @@ export const overview = () => ({
             total > 0 && h('div', { class: 'card', key: 'problems' }, problems(areas),
                 areas.filter(area => area.total > area.problems.length).map(area => h('p', { key: area.name },
                     h('a', { href: pageOf(area) }, `${names[area.name]}: ${number(area.total - area.problems.length)} more`)))),
+            areas.filter(area => area.fact).map(area => h('div', { class: 'card fact', key: area.name },
+                h('p', null, text(area.fact, 800), ' ', h('a', { href: link(area.name, { sort: 'age' }) }, 'Show the oldest')))),
         ];
     },
 });

@@ -77,6 +77,31 @@ internal sealed class HolderActions(ZnodeReader reader, Func<LockDescription, bo
         }
     }
 
+    /// <summary>Replaces the leader with the znode <c>change.Path</c> and the fencing token <c>change.Created</c>.</summary>
+    public async Task<JsonObject> HandOverAsync(ZnodeChange change, CancellationToken cancellationToken)
+    {
+        const string NotLeader = "This participant is no longer the leader. Nothing was changed.";
+        if (await reader.StatAsync(change.Path, cancellationToken) is not { } znode || !RecipeInspector.IsRelevant(znode))
+            throw Conflict(NotLeader);
+
+        var handover = new LeaderHandover(reader.Client, change.Path.Parent, isElection);
+        IReadOnlyList<LockContender> participants = await handover.ReadAsync(cancellationToken);
+        if (participants is not [var leader, ..] || leader.FencingToken.ToString(CultureInfo.InvariantCulture) != change.Created)
+            throw Conflict(NotLeader);
+
+        try
+        {
+            // Log before the wait, because the leader can still resign after it has timed out.
+            logger.ZnodeChanged(change.User, "asked for a handover from", leader.Path.Value);
+            LockContender next = await handover.RunAsync(participants, LeaderHandover.DefaultTimeout, cancellationToken);
+            return new() { ["leader"] = LeaderHandover.NameOf(next) };
+        }
+        finally
+        {
+            invalidate();
+        }
+    }
+
     private static RequestRejectedException Conflict(string message) => new(StatusCodes.Status409Conflict, message);
 
     private async Task<Znode> ReadAsync(ZnodeChange change, CancellationToken cancellationToken)

@@ -39,6 +39,7 @@ internal sealed class DashboardEndpoints
         group.MapPost("/api/purge", Write(static (backend, change, token) => backend.Editor.PurgeAsync(change, token)));
         group.MapPost("/api/release", Write(static (backend, change, token) => backend.Holders.RequestReleaseAsync(change, token)));
         group.MapPost("/api/break", Write(static (backend, change, token) => backend.Holders.BreakAsync(change, token)));
+        group.MapPost("/api/handover", Write(static (backend, change, token) => backend.Holders.HandOverAsync(change, token)));
         group.MapPost("/api/jobs/trigger", Write(static (backend, change, token) => backend.Jobs.TriggerAsync(change, token)));
         group.MapPost("/api/jobs/pause", Write(static (backend, change, token) => backend.Jobs.PauseAsync(change, token)));
         group.MapPost("/api/jobs/resume", Write(static (backend, change, token) => backend.Jobs.ResumeAsync(change, token)));

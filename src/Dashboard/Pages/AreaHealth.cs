@@ -12,12 +12,16 @@ internal sealed record AreaHealth(string Summary, IReadOnlyList<Finding> Problem
     /// <summary>Why a part of the check failed, or null.</summary>
     public string? Error { get; init; }
 
+    /// <summary>Something that may help to find a fault, but is also true of healthy applications, or null.</summary>
+    public string? Fact { get; init; }
+
     public JsonObject ToJson() => new()
     {
         ["summary"] = Summary,
         ["isChecked"] = IsChecked && Error is null,
         ["error"] = Error,
         ["note"] = Note,
+        ["fact"] = Fact,
         ["total"] = Problems.Count,
         ["problems"] = ViewJson.List(Problems.OrderByDescending(static problem => problem.Severity)
             .ThenBy(static problem => problem.Since ?? DateTimeOffset.MaxValue)

@@ -11,7 +11,7 @@ internal sealed class HealthChecks(
     ICoordinationClient client, RecipeScans scans, ApplicationScans applications, InheritanceStatus inheritance, EnsembleSampler ensemble,
     BackgroundWork work)
 {
-    private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
 
     private readonly IdleCache<Scan<RootStatus>> _rollouts = new(work, ApplicationScans.MaxViewed);
 
@@ -43,11 +43,38 @@ internal sealed class HealthChecks(
         if (await scans.QueuesAsync(root, cancellationToken) is not { } scan)
             return null;
 
-        // Skip elections, because their participants normally wait for a long time.
-        LockDescription[] locks = [.. scan.Items.Where(queue => !scans.IsElection(queue))];
+        // Skip elections, because their participants normally wait for a long time. Partitions have their own check.
+        LockDescription[] locks = [.. scans.PlainLocksOf(scan)];
         string summary = $"{Count(locks.Length, "lock")}, {Count(locks.Sum(static queue => queue.Waiters.Count()), "waiter")}";
         Dictionary<ZnodePath, RequestHold> overdue = scans.Requests.Check(root, locks, DateTimeOffset.UtcNow);
-        return new(summary, [.. locks.Select(queue => CheckHolder(queue, overdue) ?? Check(queue)).OfType<Finding>()], scan.IsComplete, Gaps(scan));
+        return new(summary, [.. locks.Select(queue => CheckHolder(queue, overdue) ?? Check(queue)).OfType<Finding>()], scan.IsComplete, Gaps(scan))
+        {
+            Fact = OldHolders(locks, [.. applications.Under(root).JobParents]),
+        };
+    }
+
+    public async Task<AreaHealth?> ElectionsAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        if (await scans.QueuesAsync(root, cancellationToken) is not { } scan)
+            return null;
+
+        // An election whose service fails at once has no participant most of the time.
+        FailureReport[] failures = [.. scans.WorkOf(scan).Failures.Where(static report => report.IsElection)];
+        int count = scan.Items.Where(scans.IsElection).Select(static queue => queue.Path).Union(failures.Select(static report => report.Path)).Count();
+        return new(Count(count, "election"), [.. WorkFindings.Failing(failures)], scan.IsComplete, Gaps(scan));
+    }
+
+    public async Task<AreaHealth?> PartitionsAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        if (await scans.QueuesAsync(root, cancellationToken) is not { } scan)
+            return null;
+
+        (IReadOnlyList<FailureReport> failures, IReadOnlyList<PartitionerDescription> partitioners) = scans.WorkOf(scan);
+        return new(
+            scan.IsComplete ? WorkFindings.Summary(partitioners) : "",
+            [.. WorkFindings.Failing(failures.Where(static report => !report.IsElection)), .. partitioners.Select(WorkFindings.Stuck).OfType<Finding>()],
+            scan.IsComplete,
+            Gaps(scan));
     }
 
     public async Task<AreaHealth?> ServicesAsync(ZnodePath root, CancellationToken cancellationToken) =>
@@ -78,6 +105,20 @@ internal sealed class HealthChecks(
             : null;
 
     private static string NameOf(LockContender contender) => ViewJson.Clip($"{contender.Identity} {contender.Application}".Trim());
+
+    private static string? OldHolders(LockDescription[] locks, HashSet<ZnodePath> jobParents)
+    {
+        string[] holders =
+        [
+            .. from queue in locks
+               where queue.Path.IsRoot || queue.Path.Parent.IsRoot || !jobParents.Contains(queue.Path.Parent.Parent)
+               from holder in queue.Holders
+               where holder.FencingToken != 0 && DateTimeOffset.UtcNow - holder.Since > LongWait
+               orderby holder.Since
+               select NameOf(holder) is "" ? queue.Path.Value : $"{queue.Path} ({NameOf(holder)})",
+        ];
+        return holders.Length == 0 ? null : $"{Count(holders.Length, "lock holder")} queued over a minute ago: {WorkFindings.Some(holders)}.";
+    }
 
     private static Finding? CheckHolder(LockDescription queue, Dictionary<ZnodePath, RequestHold> overdue)
     {

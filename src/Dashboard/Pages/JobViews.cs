@@ -43,6 +43,12 @@ internal sealed class JobViews(ApplicationScans applications, ZnodePath jobsPath
         })),
         ["instances"] = job.Instances,
         ["problem"] = job.Problem,
+        ["lastFailure"] = job.LastFailure is not { } failure ? null : new JsonObject
+        {
+            ["started"] = failure.StartTime.ToUnixTimeMilliseconds(),
+            ["instance"] = ViewJson.Clip(failure.Instance),
+            ["error"] = isOpen ? failure.Error ?? failure.Outcome.ToString() : null,
+        },
         ["runs"] = ViewJson.List(job.Runs.Take(isOpen ? int.MaxValue : 1).Select(run => new JsonObject
         {
             ["scheduled"] = run.ScheduledTime.ToUnixTimeMilliseconds(),

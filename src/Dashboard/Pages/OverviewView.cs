@@ -19,6 +19,8 @@ internal sealed class OverviewView(ICoordinationClient client, HealthChecks chec
         ["areas"] = ViewJson.List(await Task.WhenAll(
             ReadAsync(Ensemble, ZnodePath.Root, (_, token) => checks.EnsembleAsync(token)),
             ReadAsync("locks", root, checks.LocksAsync),
+            ReadAsync("elections", root, checks.ElectionsAsync),
+            ReadAsync("partitions", root, checks.PartitionsAsync),
             ReadAsync("services", root, checks.ServicesAsync),
             ReadAsync("jobs", root, checks.JobsAsync),
             ReadAsync("configuration", root, checks.ConfigurationAsync))),

@@ -16,12 +16,21 @@ internal sealed class RecipeViews(RecipeScans scans)
         if (await scans.QueuesAsync(request.App, cancellationToken) is not { } scan)
             return null;
 
-        IEnumerable<LockDescription> queues = scan.Items.Where(queue => scans.IsElection(queue) == elections);
+        // The unfiltered list shows one line for each partitioner, so that its locks do not bury the others.
+        bool isGrouped = !elections && request is { Path: null, Filter: "" };
+        IEnumerable<LockDescription> queues = isGrouped ? scans.PlainLocksOf(scan) : scan.Items.Where(queue => scans.IsElection(queue) == elections);
         JsonObject list = request.Path is { } path
             ? request.PageOf([.. queues.Where(queue => queue.Path == path).SelectMany(static queue => queue.Contenders, static (queue, contender) => (queue, contender))])
                 .ToJson(static entry => Describe(entry.queue, entry.contender))
             : request.PageOf([.. Sort(queues.Where(queue => Matches(request, queue)), request.Sort)]).ToJson(Describe);
-        return new() { ["scan"] = ViewJson.Progress(scan), ["list"] = list };
+        WorkReport work = scans.WorkOf(scan);
+        return new()
+        {
+            ["scan"] = ViewJson.Progress(scan),
+            ["list"] = list,
+            ["failures"] = elections ? Failures(request, work) : [],
+            ["partitioners"] = isGrouped ? Partitioners(work) : [],
+        };
     }
 
     public async Task<JsonObject?> ServicesAsync(ViewRequest request, CancellationToken cancellationToken)
@@ -40,6 +49,23 @@ internal sealed class RecipeViews(RecipeScans scans)
             ["list"] = list,
         };
     }
+
+    private static JsonArray Failures(ViewRequest request, WorkReport work) => ViewJson.List(
+        from report in work.Failures
+        where report.IsElection && (request.Path ?? report.Path) == report.Path && (request.Matches(report.Path.Value) || request.Matches(report.Instance))
+        select new JsonObject
+        {
+            ["path"] = report.Path.Value,
+            ["identity"] = ViewJson.Clip(report.Instance),
+            ["exception"] = ViewJson.Clip(report.Failures[0].ExceptionType),
+            ["since"] = report.Failures[0].Since.ToUnixTimeMilliseconds(),
+        });
+
+    private static JsonArray Partitioners(WorkReport work) => ViewJson.List(work.Partitioners.Select(static one => new JsonObject
+    {
+        ["path"] = one.Path.Value,
+        ["locks"] = one.Partitions.Count(static partition => partition.Lock is not null),
+    }));
 
     /// <summary>Sorts locks in the requested order. Locks that compare equal stay in path order.</summary>
     private static IEnumerable<LockDescription> Sort(IEnumerable<LockDescription> queues, string order) => order switch

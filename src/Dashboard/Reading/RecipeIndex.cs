@@ -25,6 +25,9 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
 
     public IEnumerable<Znode> Znodes => _groups.Values.SelectMany(static group => group.Znodes.Values);
 
+    /// <summary>The znodes of partitioners and failure reports. One description needs znodes from many groups, so its readers build it.</summary>
+    public ImmutableDictionary<ZnodePath, Znode> Work { get; private set; } = ImmutableDictionary<ZnodePath, Znode>.Empty;
+
     public bool HasRecipeOf(ZnodePath path) => _groups.ContainsKey(GroupOf(path));
 
     /// <summary>Stores a znode, or removes the path if the znode is null.</summary>
@@ -34,6 +37,7 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
         Group? group = _groups.GetValueOrDefault(key);
         if (group is not null && group.Znodes.Remove(path, out Znode? before))
         {
+            Work = Work.Remove(path);
             _bytes -= SizeOf(before);
             _changed.Add(key);
         }
@@ -51,6 +55,8 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
 
         group ??= _groups[key] = new();
         group.Znodes[path] = znode;
+        if (WorkInspector.IsRelevant(znode))
+            Work = Work.SetItem(path, znode);
         _bytes += SizeOf(znode);
         _changed.Add(key);
     }

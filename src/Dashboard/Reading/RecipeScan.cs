@@ -14,6 +14,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     : Scan<T>
 {
     private const int MaxPostponed = 100_000;
+    private const int MaxAssignmentBytes = 1024 * 1024;
 
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
 
@@ -29,6 +30,9 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
 
     /// <summary>The most znodes that one pass visits.</summary>
     public int Limit { get; init; } = int.MaxValue;
+
+    /// <summary>Whether the scan fills <see cref="ScanState{T}.Work"/>.</summary>
+    public bool KeepsWork { get; init; }
 
     /// <summary>Receives the paths that have changed, including those of znodes that are already gone.</summary>
     public Action<IEnumerable<ZnodePath>>? Changed { get; init; }
@@ -116,7 +120,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
 
         Changed?.Invoke(changes);
         List<ZnodePath> due = [];
-        foreach (ZnodePath path in changes.Where(path => isCandidate(new(path, ReadOnlyMemory<byte>.Empty, Stat: default))))
+        foreach (ZnodePath path in changes.Where(path => IsWanted(new(path, ReadOnlyMemory<byte>.Empty, Stat: default))))
         {
             if (IsComplete || index.HasRecipeOf(path) || _postponed.Count == MaxPostponed)
                 due.Add(path);
@@ -143,8 +147,14 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     {
         await foreach (Znode znode in reader.WithDataAsync(znodes.Where(isCandidate), maxDataBytes, cancellationToken))
             index.Set(znode.Path, RecipeInspector.IsRelevant(znode) ? znode : null);
+        await foreach (Znode znode in reader.WithDataAsync(znodes.Where(IsWork), MaxAssignmentBytes, cancellationToken))
+            index.Set(znode.Path, IsWork(znode) ? znode : null);
     }
 
+    private bool IsWanted(Znode znode) => isCandidate(znode) || IsWork(znode);
+
+    private bool IsWork(Znode znode) => KeepsWork && WorkInspector.IsRelevant(znode);
+
     private void Publish(bool isComplete, ZnodePath? unfinished) =>
-        Publish(new(index.Describe(unfinished), _visited, _skipped, isComplete, index.IsTruncated || _reachedLimit));
+        Publish(new(index.Describe(unfinished), _visited, _skipped, isComplete, index.IsTruncated || _reachedLimit) { Work = index.Work.Values });
 }

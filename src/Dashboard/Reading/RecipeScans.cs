@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
@@ -17,6 +18,7 @@ internal sealed class RecipeScans(
     private readonly IdleCache<Scan<ServiceDescription>> _services = new(work, ApplicationScans.MaxViewed);
     private readonly IdleCache<Scan<ServiceDescription>> _otherServices = new(work, ApplicationScans.MaxViewed);
     private readonly IdleCache<Scan<ServiceDescription>> _sharedServices = new(work, capacity: 1);
+    private readonly ConditionalWeakTable<ScanState<LockDescription>, WorkReport> _workReports = [];
 
     public OverdueRequests Requests { get; } = new();
 
@@ -33,6 +35,16 @@ internal sealed class RecipeScans(
     /// <returns>The locks and elections, or null if there is no result yet.</returns>
     public Task<ScanState<LockDescription>?> QueuesAsync(ZnodePath root, CancellationToken cancellationToken) =>
         ConfirmedAsync(root, _queues.GetOrAdd(root, idle => ScanQueues(root, idle)), cancellationToken);
+
+    public WorkReport WorkOf(ScanState<LockDescription> scan) =>
+        _workReports.GetValue(scan, static state => WorkInspector.Recognize(state.Work, state.Items));
+
+    /// <summary>Returns the locks that belong to neither an election nor a partitioner.</summary>
+    public IEnumerable<LockDescription> PlainLocksOf(ScanState<LockDescription> scan)
+    {
+        HashSet<LockDescription?> partitions = [.. WorkOf(scan).Partitioners.SelectMany(static one => one.Partitions, static (_, partition) => partition.Lock)];
+        return scan.Items.Where(queue => !IsElection(queue) && !partitions.Contains(queue));
+    }
 
     /// <returns>The services, and whether the search outside the services path hit its limit. Null if there is no result yet.</returns>
     public async Task<(ScanState<ServiceDescription> Scan, bool SearchStopped)?> ServicesAsync(ZnodePath root, CancellationToken cancellationToken)
@@ -81,6 +93,7 @@ internal sealed class RecipeScans(
             static (a, b) => (a.Path, a.Kind, a.Naming).CompareTo((b.Path, b.Kind, b.Naming)));
         return new RecipeScan<LockDescription>(reader, root, index, RecipeInspector.IsRelevant, MaxIdentityBytes)
         {
+            KeepsWork = true,
             Changed = paths => Requests.Changed(paths, DateTimeOffset.UtcNow),
         }.Start(work, idle);
     }

@@ -1,8 +1,13 @@
 using System.Collections.Immutable;
+using Coordination.Client;
 
 namespace Coordination.Dashboard;
 
-internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, SkippedZnodes Skipped, bool IsComplete, bool IsTruncated);
+internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, SkippedZnodes Skipped, bool IsComplete, bool IsTruncated)
+{
+    /// <summary>The znodes that describe partitioners and failing work, if the scan keeps them.</summary>
+    public IEnumerable<Znode> Work { get; init; } = [];
+}
 
 /// <summary>Work that runs in the background while a view needs it, and publishes its results as they arrive.</summary>
 internal abstract class Scan<T>

@@ -6,6 +6,8 @@ using Coordination.Cli.Tests.Authorities;
 using Coordination.Cli.Tests.Ensembles;
 using Coordination.Cli.Tests.Recipes;
 using Coordination.Client;
+using Coordination.Recipes.Inspection;
+using Coordination.Recipes.Tests;
 using Coordination.Server;
 using Coordination.Server.Tests.Releases;
 using Coordination.Testing;
@@ -117,6 +119,12 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
             "web-1/412 application=Shop 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01 _c_job=report"u8.ToArray(),
             new() { Kind = CreateKind.EphemeralSequential, CreateParents = true });
         await RunAsync("locks /stuck", FormattableString.Invariant($"break-lock /stuck --token {holder.Stat.Czxid} --yes"));
+
+        await using WorkInstance one = await WorkInstance.StartAsync(client, "web-1");
+        await Eventually.HoldsAsync(async () => (await WorkInspector.ReadFailuresAsync(client, "/")).Count == 2, static () => "a report is missing.");
+        await RunAsync("partitions", "leaders --failing");
+        await using WorkInstance two = await WorkInstance.StartAsync(client, "web-2");
+        await RunAsync($"handover {WorkInstance.Healthy}");
     }
 
     private async Task RunEnsembleCommandsAsync()

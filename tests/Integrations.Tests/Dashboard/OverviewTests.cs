@@ -33,6 +33,23 @@ public sealed class OverviewTests
     }
 
     [Fact]
+    public async Task Old_holders_are_a_fact_that_leaves_out_partitions_jobs_and_elections()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
+        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await site.CreateAsync($"/workers/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+        foreach (string path in (string[])["/locks/shows/7", "/workers/partitions/a", "/scheduled-jobs/report/running", "/leaders/main"])
+            await site.QueueAsync(path, "worker");
+
+        JsonNode overview = await site.ViewAsync("overview", static data => Areas(data).All(static area => (bool)area["isChecked"]!)
+            && Areas(data).Any(static area => (string?)area["fact"] == "1 lock holder queued over a minute ago: /locks/shows/7 (worker)."));
+
+        Assert.All(Areas(overview), static area => Assert.Empty(Problems(area)));
+        Assert.Equal(["/locks/shows/7", "/scheduled-jobs/report/running"], Site.Column((await site.ViewAsync("locks"))["list"], "path"));
+        Assert.Equal(["1 known partition, 1 running"], Site.Column((await site.ViewAsync("partitions"))["list"], "summary"));
+    }
+
+    [Fact]
     public async Task The_overview_lists_the_checks_that_could_not_run()
     {
         await using Site site = await Site.StartAsync();

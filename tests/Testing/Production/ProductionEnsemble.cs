@@ -115,9 +115,10 @@ public sealed class ProductionEnsemble : IAsyncDisposable
         return application;
     }
 
-    /// <summary>Creates a client without a chroot, with a certificate file in the working directory.</summary>
-    public CoordinationClient Connect(string certificate = "ensemble/admin.pem") => CoordinationClient.Create(ConnectionString, options =>
-        options.Tls = new() { Enabled = true, AuthoritiesFile = Directory.Combine("ensemble/ca.pem"), CertificateFile = Directory.Combine(certificate) });
+    /// <summary>Creates a client with a certificate file in the working directory.</summary>
+    public CoordinationClient Connect(string certificate = "ensemble/admin.pem", string chroot = "") => CoordinationClient.Create(
+        ConnectionString + chroot,
+        options => options.Tls = new() { Enabled = true, AuthoritiesFile = Directory.Combine("ensemble/ca.pem"), CertificateFile = Directory.Combine(certificate) });
 
     public async ValueTask DisposeAsync()
     {

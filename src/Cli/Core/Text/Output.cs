@@ -62,11 +62,17 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
     }
 
-    /// <summary>Writes a table. If the output is redirected, the columns are padded and rows are never wrapped.</summary>
+    /// <summary>
+    /// Writes a table without ever wrapping a cell, because users copy names and addresses. A table that is too wide for the terminal loses
+    /// its borders, or becomes one block per row. Redirected output always has one line per row.
+    /// </summary>
     public void Table(IReadOnlyList<string> headers, IEnumerable<IReadOnlyList<string?>> rows)
     {
         List<string[]> cells = [.. rows.Select(static row => row.Select(static cell => SafeText.Line(cell ?? "")).ToArray())];
-        if (terminal.IsOutputTerminal && cells.Count <= 1000)
+        int[] widths =
+            [.. headers.Select((header, i) => cells.Select(row => i < row.Length ? row[i] : "").Append(header).Max(static cell => cell.GetCellWidth()))];
+        bool isFitted = terminal.IsOutputTerminal && cells.Count <= 1000;
+        if (isFitted && widths.Sum() + (3 * widths.Length) + 1 <= terminal.Width)
         {
             var table = new Table { Border = TableBorder.Rounded };
             foreach (string header in headers)
@@ -77,10 +83,16 @@ internal sealed class Output(Terminal terminal, bool isJson)
             return;
         }
 
+        // With two columns, a block would be no narrower than the row.
+        if (isFitted && widths.Length > 2 && widths.Sum() + (2 * (widths.Length - 1)) > terminal.Width)
+        {
+            Lines(cells.SelectMany(row => Block(headers, row).Prepend("")).Skip(1));
+            return;
+        }
+
         cells.Insert(0, [.. headers]);
-        int[] widths = [.. headers.Select((_, i) => Math.Min(60, cells.Max(row => i < row.Length ? row[i].GetCellWidth() : 0)))];
         Lines(cells.Select(row =>
-            string.Join("  ", row.Select((cell, i) => cell + new string(' ', Math.Max(0, widths[i] - cell.GetCellWidth())))).TrimEnd()));
+            string.Join("  ", row.Select((cell, i) => cell + new string(' ', Math.Max(0, Math.Min(60, widths[i]) - cell.GetCellWidth())))).TrimEnd()));
     }
 
     /// <summary>Renders a Spectre.Console widget. Wrap any text from a znode in <c>new Text(SafeText.Line(text))</c>.</summary>
@@ -144,6 +156,12 @@ internal sealed class Output(Terminal terminal, bool isJson)
 
     /// <summary>Returns JSON on one line, without a line break.</summary>
     public static string ToJsonLine(object? value) => Serialize(value).TrimEnd('\r', '\n');
+
+    private static IEnumerable<string> Block(IReadOnlyList<string> headers, string[] row)
+    {
+        int width = headers.Max(static header => header.Length);
+        return headers.Zip(row).Where(static cell => cell.Second.Length > 0).Select(cell => $"{cell.First.PadRight(width)}  {cell.Second}");
+    }
 
     private static string Serialize(object? value, bool isIndented = false)
     {

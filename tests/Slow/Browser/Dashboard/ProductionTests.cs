@@ -1,3 +1,5 @@
+using Coordination.Client;
+using Coordination.Recipes.Tests;
 using Coordination.Testing;
 using Microsoft.Playwright;
 
@@ -8,6 +10,7 @@ namespace Coordination.Browser.Tests.Dashboard;
 public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
 {
     private const string Support = "ensemble/people/support/context.json";
+    private const string Orders = "ensemble/apps/orders/orders.pem";
     private const string Billing = "ensemble/apps/billing/context.json";
 
     private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
@@ -64,7 +67,48 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         Assert.Contains("The lock was lost.", await incident.EndAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_read_only_person_sees_failing_work_and_only_a_writer_moves_the_leader()
+    {
+        foreach (string heading in (string[])["Start the ensemble", "Add the applications", "Give people access"])
+            await _production.FollowAsync(heading);
+        await using DashboardWindow support = await OpenAsync("--context", Support, "--allow-writes");
+        await using DashboardWindow full = await OpenAsync("--allow-writes");
+        await using CoordinationClient first = _production.Connect(Orders, "/apps/orders"), second = _production.Connect(Orders, "/apps/orders");
+        await using WorkInstance one = await WorkInstance.StartAsync(first, "web-1");
+        await HandOverAsync(full);
+        await full.ShowsAsync("no candidate other than its leader", "dialog[open] .bad");
+        await using WorkInstance two = await WorkInstance.StartAsync(second, "web-2");
+
+        await ShowsAsync(support, "Overview", "failing", "failing on web-1, web-2 with System.InvalidOperationException", "10 partitions failing");
+        await ShowsAsync(support, "Elections", "failing", WorkInstance.Broken, "System.InvalidOperationException");
+        await ShowsAsync(support, "Locks", "failing", "partition locks");
+        Assert.DoesNotContain("tenant-00", await support.Page.ContentAsync(), StringComparison.Ordinal);
+        await ShowsAsync(support, "Partitions", "failing", "20 partitions, 10 running, 10 failing", "tenant-07", "HttpRequestException");
+        await support.Page.GetByRole(AriaRole.Link, new() { Name = WorkInstance.Tenants }).ClickAsync();
+        await support.ShowsAsync("tenant-00");
+        await support.Page.SetViewportSizeAsync(360, 900);
+        await support.AssertFitsAsync();
+        await ShopTourTests.SaveAsync(support.Page, "failing-phone", ColorScheme.Dark);
+        await HandOverAsync(support);
+        await support.ShowsAsync("does not permit", "dialog[open] .bad");
+
+        await ShopTourTests.SaveAsync(full.Page, "failing-dialog", ColorScheme.Light);
+        await full.Button("Request handover").ClickAsync();
+        await full.ShowsAsync("The new leader is web-2.", "#toast");
+        one.Repair();
+        two.Repair();
+        await ShowsAsync(full, "Overview", "repaired", "ElectionsOK", "PartitionsOK");
+    }
+
     public ValueTask DisposeAsync() => _production.DisposeAsync();
+
+    private static async Task HandOverAsync(DashboardWindow window)
+    {
+        await window.GoAsync($"elections?path=/apps/orders{WorkInstance.Healthy}");
+        await window.Button("Hand over").ClickAsync();
+        await window.Button("Request handover").ClickAsync();
+    }
 
     private static async Task BreakAsync(DashboardWindow window, StuckRequest incident)
     {

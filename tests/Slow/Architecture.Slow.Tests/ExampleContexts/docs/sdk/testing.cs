@@ -17,3 +17,8 @@ sealed class WebApplicationFactory<TEntryPoint> : IAsyncDisposable
 }
 
 sealed class Program;
+
+sealed class BatchWorker : ElectedBackgroundService
+{
+    protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken) => Task.CompletedTask;
+}

@@ -1,0 +1,40 @@
+using Coordination.Client;
+using Coordination.Dashboard;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Cli.Ensembles;
+
+/// <summary>The checks of <c>doctor</c> for elected services and partitions. They follow the dashboard's rules.</summary>
+internal static class WorkChecks
+{
+    public static async Task<List<Finding>> RunAsync(ICoordinationClient client, ApplicationMap map, CancellationToken cancellationToken)
+    {
+        List<Finding> findings = [];
+        foreach (ZnodePath chroot in map.Chroots)
+        {
+            try
+            {
+                findings.AddRange(WorkFindings.Failing(await WorkInspector.ReadFailuresAsync(client, chroot, cancellationToken)).Select(AsWarning));
+            }
+            catch (AccessDeniedException)
+            {
+                findings.Add(new(Severity.Note, "skipped", $"The background work under {chroot} was not checked.", "Run the check as the administrator."));
+            }
+        }
+
+        foreach (ZnodePath path in map.Partitioners)
+        {
+            RecipeReport report = await RecipeInspector.ScanAsync(client, path, new() { IncludeServices = false, IncludeWork = true }, cancellationToken);
+            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path).Select(WorkFindings.Stuck).OfType<Finding>().Select(AsWarning));
+        }
+
+        return findings;
+    }
+
+    private static Finding AsWarning(Finding found) => new(
+        Severity.Warning,
+        found.Check,
+        $"{found.Subject}: {found.Message} This began at {Formats.Time(found.Since.GetValueOrDefault())}.",
+        $"See 'coordination {(found.Check == "elections" ? "leaders" : "partitions")}' and the logs of those instances.");
+}
