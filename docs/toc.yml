@@ -29,6 +29,7 @@
     - href: recipes/locks.md
     - href: recipes/leadership.md
     - href: recipes/partitions.md
+    - href: recipes/failing-work.md
     - href: recipes/configuration.md
     - href: recipes/configuration-checks.md
     - href: recipes/discovery.md
