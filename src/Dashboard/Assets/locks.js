@@ -47,7 +47,7 @@ const orders = current => h('nav', { class: 'chips', key: 'orders', 'aria-label'
 
 const failing = failures => h('section', { class: 'card', key: 'failures' },
     h('header', null, h('h2', null, 'Failing elected services'), muted("Each instance's log has the exception's message.")),
-    table('Failures', [['Election', 'w30'], ['Instance', 'w20'], ['Exception'], ['Duration', 'number w12']], failures.map(failure => ({
+    table('Failures', [['Election', 'w35'], ['Instance', 'w20'], ['Exception'], ['Duration', 'number w12']], failures.map(failure => ({
         key: `${failure.path} ${failure.identity}`,
         cells: [
             h('a', { class: 'name', href: link('elections', { path: failure.path }) }, text(failure.path)),
@@ -130,7 +130,7 @@ function labels(item, words) {
 }
 
 function overview(list, words, canWrite) {
-    const columns = [[words.title.slice(0, -1), 'w25'], [words.holder], [words.age, 'number w12'], ['Fencing token', 'number w12'], [words.waiters]];
+    const columns = [[words.title.slice(0, -1), words === lockWords ? 'w25' : 'w30'], [words.holder], [words.age, 'number w12'], ['Fencing token', 'number w12'], [words.waiters]];
     return table(words.title, [...columns, ...actionColumn(canWrite)], list.items.map(item => {
         const mode = contender => item.kind === 'ReaderWriterLock' && muted(contender.isShared ? ' read' : ' write');
         return {

@@ -21,7 +21,7 @@ export const overview = () => ({
             total > 0 && h('div', { class: 'card', key: 'problems' }, problems(areas),
                 areas.filter(area => area.total > area.problems.length).map(area => h('p', { key: area.name },
                     h('a', { href: pageOf(area) }, `${names[area.name]}: ${number(area.total - area.problems.length)} more`)))),
-            areas.filter(area => area.fact).map(area => h('div', { class: 'card fact', key: area.name },
+            areas.filter(area => area.fact).map(area => h('div', { class: 'card', key: area.name },
                 h('p', null, text(area.fact, 800), ' ', h('a', { href: link(area.name, { sort: 'age' }) }, 'Show the oldest')))),
         ];
     },
@@ -49,7 +49,7 @@ function tile(area, connected) {
     return h('section', { class: 'card tile', key: area.name },
         h('h2', null, h('a', { href: pageOf(area) }, names[area.name])),
         h('div', null, badge(label, `dot ${tone}`)),
-        area.summary && h('div', null, area.summary),
+        area.summary && h('div', null, area.summary.replace(/(\d) /g, '$1\u00a0')),
         (area.error ?? area.note) && muted(text(area.error ?? area.note, 500)));
 }
 

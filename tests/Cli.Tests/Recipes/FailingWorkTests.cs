@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Coordination.Cli.Tests.Applications;
 using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Tests;
 using Coordination.Testing;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
 using Microsoft.Extensions.Time.Testing;
