@@ -10,7 +10,8 @@ public static class CoordinationLockEndpointExtensions
     /// <remarks>
     /// The lock is acquired after authorization and parameter binding, and released after the result is written. The response is 409 if the
     /// wait for the lock times out, and 503 if no server is available or the lock is lost. The handler's <see cref="CancellationToken"/> is
-    /// canceled if the lock is lost, and the handler can inject <see cref="IDistributedLockHandle"/>.
+    /// canceled if the lock is lost, and the handler can inject <see cref="IDistributedLockHandle"/>. With several locks, inject
+    /// <see cref="IRequestLocks"/>.
     /// </remarks>
     /// <typeparam name="TBuilder">The type of the endpoint or group builder.</typeparam>
     /// <param name="builder">The endpoint or route group.</param>

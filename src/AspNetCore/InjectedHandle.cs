@@ -9,6 +9,9 @@ namespace Coordination.AspNetCore;
 /// </summary>
 internal sealed class InjectedHandle(RequestLocks locks) : IDistributedLockHandle
 {
+    /// <summary>The name of the lock, or null for the one that was declared last.</summary>
+    internal string? Name { get; init; }
+
     public ZnodePath? HolderPath => Held.HolderPath;
 
     public CancellationToken HandleLostToken => Held.HandleLostToken;
@@ -19,7 +22,7 @@ internal sealed class InjectedHandle(RequestLocks locks) : IDistributedLockHandl
 
     public TimeSpan SafeFor => Held.SafeFor;
 
-    private IDistributedLockHandle Held => locks.Handle ?? throw new InvalidOperationException(
+    private IDistributedLockHandle Held => (Name is null ? locks.Handle : locks.Find(Name)) ?? throw new InvalidOperationException(
         "The current request holds no lock. Add RequireLock to the endpoint, and use the handle only while its handler or result runs.");
 
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => Held.ConfirmAsync(cancellationToken);

@@ -22,6 +22,7 @@ internal sealed class PackageSetup : IStartupFilter
     {
         services.MarkRegistered<RequestLocks>().TryAddScoped<RequestLocks>();
         services.TryAddScoped<IDistributedLockHandle, InjectedHandle>();
+        services.TryAddScoped<IRequestLocks>(static scope => scope.GetRequiredService<RequestLocks>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PackageSetup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockResponses>());
         ProblemJson.Register(services);

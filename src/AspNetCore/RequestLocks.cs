@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -11,11 +10,8 @@ namespace Coordination.AspNetCore;
 /// Owns the locks of one request. They are acquired after parameter binding, which supplies their names, and released after the result is
 /// written, because a result can still do protected work while it streams.
 /// </summary>
-internal sealed class RequestLocks
+internal sealed class RequestLocks : IRequestLocks
 {
-    private const string RetryAfterConflict = "1";
-    private const string RetryAfterOutage = "5";
-
     private readonly Dictionary<string, IDistributedLockHandle> _held = [];
     private readonly Stack<IDisposable> _links = [];
 
@@ -41,6 +37,14 @@ internal sealed class RequestLocks
             return false;
         }
     }
+
+    public IDistributedLockHandle this[string name] => _held.ContainsKey(name)
+        ? new InjectedHandle(this) { Name = name }
+        : throw new InvalidOperationException(
+            $"The current request does not hold the lock '{name}'. It holds [{string.Join(", ", _held.Keys)}]. "
+            + "Pass a name from RequireLock with its placeholders filled in, while the handler or its result runs.");
+
+    public IDistributedLockHandle? Find(string name) => _held.GetValueOrDefault(name);
 
     public static RequestLocks Of(HttpContext context) =>
         context.RequestServices.GetIfMarked<RequestLocks>() ?? throw PackageSetup.NotRegistered();
@@ -82,10 +86,10 @@ internal sealed class RequestLocks
     {
         if (Array.Find(required, static one => one.InvalidPlaceholder is not null) is { } invalid)
         {
-            return Problem(
-                StatusCodes.Status400BadRequest,
-                "A value is not valid.",
-                $"'{invalid.InvalidPlaceholder}' must have 1 to {Placeholder.MaxLength} characters.");
+            return TypedResults.Problem(
+                $"'{invalid.InvalidPlaceholder}' must have 1 to {Placeholder.MaxLength} characters.",
+                statusCode: StatusCodes.Status400BadRequest,
+                title: "A value is not valid.");
         }
 
         // Only these locks name the request. Those that the handler takes may belong to background work that outlasts it.
@@ -100,24 +104,17 @@ internal sealed class RequestLocks
                 if (_held.ContainsKey(name))
                     continue;
                 if (await CreateLock(context, name, required).TryAcquireAsync(template.Timeout, context.RequestAborted) is not { } handle)
-                {
-                    context.Response.Headers.RetryAfter = RetryAfterConflict;
-                    return Problem(StatusCodes.Status409Conflict, "The resource is locked.", $"The lock '{name}' is in use. Try again later.");
-                }
+                    return LockProblem.Busy.Prepare(context.Response, $"The lock '{name}' is in use. Try again later.");
 
                 _held.Add(name, handle);
                 _scope?.Add(handle);
                 Link(context, handle);
             }
         }
-        catch (Exception e) when (e is Polly.ExecutionRejectedException
-            or CoordinationException { Code: ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.NotReadOnly })
+        catch (Exception e) when (e is Polly.ExecutionRejectedException || LockProblem.IsOutage(e))
         {
             _isUnavailable = true;
-            context.Response.Headers.RetryAfter = RetryAfterOutage;
-
-            // The exception lists the servers' addresses, which a response must not reveal. The client logs them.
-            return Problem(StatusCodes.Status503ServiceUnavailable, "Locks are unavailable.", "The request was not processed. Try again later.");
+            return LockProblem.Unavailable.Prepare(context.Response, "The request was not processed. Try again later.");
         }
         finally
         {
@@ -160,23 +157,15 @@ internal sealed class RequestLocks
     private static async Task ReportLossAsync(HttpContext context)
     {
         HttpResponse response = context.Response;
-        if (response.HasStarted || response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 })
+        if (!LockProblem.CanReplace(response))
         {
             // The response has already started, so abort the connection. A truncated stream would otherwise look complete.
             context.Abort();
             return;
         }
 
-        response.Clear();
-        response.Headers.RetryAfter = RetryAfterOutage;
-        await Problem(
-            StatusCodes.Status503ServiceUnavailable,
-            "The lock was lost.",
-            "The request lost its lock or held it for too long. Some or all of its work may have been done.").ExecuteAsync(context);
+        await LockProblem.Lost.ReplaceAsync(response, "The request lost its lock or held it for too long. Some or all of its work may have been done.");
     }
-
-    private static ProblemHttpResult Problem(int status, string title, string detail) =>
-        TypedResults.Problem(detail, statusCode: status, title: title);
 
     private void Link(HttpContext context, IDistributedLockHandle handle)
     {

@@ -7,7 +7,7 @@ namespace Coordination.AspNetCore;
 /// <remarks>
 /// The response is 409 if the wait for the lock times out, and 503 if no server is available or the lock is lost. The action's
 /// <see cref="CancellationToken"/> is canceled if the lock is lost, and the action can inject <see cref="IDistributedLockHandle"/>. For
-/// minimal APIs, call <c>RequireLock</c> on the endpoint instead.
+/// minimal APIs, call <c>RequireLock</c> on the endpoint instead. With several locks, inject <see cref="IRequestLocks"/>.
 /// </remarks>
 /// <param name="template">The lock name, such as <c>orders/{id}</c>. Each placeholder names a parameter of the action.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method, AllowMultiple = true)]

@@ -22,4 +22,7 @@ internal static partial class LockLog
     public static partial void HolderOutlastedWait(
         this ILogger logger, ZnodePath path, TimeSpan timeout, string holder, string application, string work, TimeSpan sinceQueued,
         string holderTraceId, long fencingToken);
+
+    [LoggerMessage(3015, LogLevel.Warning, "A request lost its lock or found no usable server, and was answered with 503. Its work may have been done.")]
+    public static partial void RequestInterrupted(this ILogger logger, Exception exception);
 }

@@ -36,6 +36,8 @@ public sealed class LockedApplication : IAsyncLifetime
     /// <summary>Changes the services before the application is built.</summary>
     public Action<IServiceCollection>? Configure { get; set; }
 
+    public bool HandlesExceptions { get; init; }
+
     public IServiceProvider Services => _app.Services;
 
     public static WebApplicationBuilder NewBuilder()
@@ -52,7 +54,9 @@ public sealed class LockedApplication : IAsyncLifetime
         Link = _server.Server.OpenLink();
         Other = ServerFixture.Connect(_server.Server.ConnectionString + "/shop");
         WebApplicationBuilder builder = NewBuilder();
-        builder.AddCoordination(Link.ConnectionString + "/shop").UseTestClock(Clock);
+        ICoordinationBuilder coordination = builder.AddCoordination(Link.ConnectionString + "/shop").UseTestClock(Clock);
+        if (HandlesExceptions)
+            coordination.AddExceptionHandler();
         builder.Services.AddSingleton<TimeProvider>(Clock).AddSingleton<HandlerGate>().AddAuthorization().AddAuthentication().AddBearerToken();
         builder.Services.AddRouting().AddControllers().AddApplicationPart(typeof(OrdersController).Assembly);
         builder.Services.AddEndpointsApiExplorer();
@@ -98,6 +102,10 @@ public sealed class LockedApplication : IAsyncLifetime
             Results.ServerSentEvents(gate.StreamLateAsync(handle, ct)));
         orders.MapGet("/by-hand", static (int id, HandlerGate gate, IDistributedLockHandle handle, IDistributedLockProvider locks) =>
             locks.RunAsync("by-hand", ct => gate.PassAsync(handle, ct)));
+        orders.MapGet("/pick/{to}", static (int id, int to, string name, HandlerGate gate, IRequestLocks held) => gate.PassAsync(held[name], default))
+            .RequireLock("orders/{to}", TimeSpan.Zero);
+        api.MapGet("/own-lock", static (IDistributedLockProvider locks) =>
+            locks.RunAsync("own", TimeSpan.FromSeconds(5), static _ => Task.FromResult("done")));
         api.MapGet("/names", static (string? name) => name).RequireLock("names/{name}", TimeSpan.Zero);
         api.MapGet("/patient", static () => "done").RequireLock("patient");
         api.MapGet("/bundle/{id}", static ([AsParameters] Bundle bundle) => bundle.Gate.PassAsync(bundle.Handle, bundle.Token))
@@ -162,6 +170,10 @@ public sealed class OrdersController(HandlerGate gate, IDistributedLockHandle ha
     [HttpGet("move/{to}")]
     [RequireLock("orders/{to}", TimeoutMilliseconds = 0)]
     public string? Move(int id, int to) => handle.HolderPath?.Value;
+
+    [HttpGet("pick/{to}")]
+    [RequireLock("orders/{to}", TimeoutMilliseconds = 0)]
+    public Task<string> PickAsync(int id, int to, string name, IRequestLocks held) => gate.PassAsync(held[name], default);
 
     [HttpGet("limited")]
     [RequireLock("orders/{id}", MaximumHoldTimeMilliseconds = 1000)]

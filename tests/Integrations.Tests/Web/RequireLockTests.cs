@@ -144,6 +144,35 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
         await AssertReleasedAsync("orders/70");
     }
 
+    [Theory]
+    [InlineData("api", "orders/171")]
+    [InlineData("api", "orders/172")]
+    [InlineData("mvc", "orders/171")]
+    [InlineData("mvc", "orders/172")]
+    public async Task A_handler_gets_each_handle_by_name_and_cannot_release_it(string kind, string name)
+    {
+        Task<string> response = _app.Http.GetStringAsync($"/{kind}/orders/171/pick/172?name={name}");
+        IDistributedLockHandle handle = await _gate.Entered.Task.WaitAsync(Hang.Limit);
+        await handle.DisposeAsync();
+
+        Assert.StartsWith($"/locks/{name}/", handle.HolderPath?.Value, StringComparison.Ordinal);
+        Assert.Null(await Lock(name).TryAcquireAsync());
+        _gate.Opened.SetResult();
+        Assert.Equal("done", await response);
+        await AssertReleasedAsync("orders/171", "orders/172");
+    }
+
+    [Fact]
+    public async Task Asking_for_another_lock_throws_and_names_those_that_are_held()
+    {
+        Assert.Equal(HttpStatusCode.InternalServerError, (await _app.Http.GetAsync("/api/orders/173/pick/174?name=orders/175")).StatusCode);
+
+        Assert.Contains(
+            _app.Services.GetFakeLogCollector().GetSnapshot(),
+            static log => log.Exception?.Message.Contains("'orders/175'. It holds [orders/173, orders/174]", StringComparison.Ordinal) == true);
+        await AssertReleasedAsync("orders/173", "orders/174");
+    }
+
     [Fact]
     public async Task An_outage_returns_503_without_revealing_the_server_addresses()
     {
