@@ -1,5 +1,4 @@
 // A web application with a lock, a leader, live configuration and service discovery. Shop.Tests runs two instances of it.
-using Coordination.Client;
 using Coordination.Recipes;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
@@ -30,9 +29,9 @@ app.MapPost("/orders/{id:int}/pay", static (int id, IDistributedLockHandle handl
 
 // A new VAT rate reaches every instance. An invalid rate, such as "abc" or 101, leaves the last valid one in use.
 app.MapGet("/vat", static (IOptionsMonitor<Prices> prices) => prices.CurrentValue.Vat);
-app.MapPut("/vat/{percent}", static async (string percent, ICoordinationClient client, CancellationToken ct) =>
+app.MapPut("/vat/{percent}", static async (string percent, IConfigurationWriter settings, CancellationToken ct) =>
 {
-    await client.CreateOrSetAsync("/config/shop/Prices/Vat", percent, ct);
+    await settings.SetAsync("Prices:Vat", percent, cancellationToken: ct);
     return Results.NoContent();
 });
 

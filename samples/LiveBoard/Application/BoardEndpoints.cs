@@ -1,7 +1,7 @@
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Coordination.Client;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Mvc;
 
 namespace LiveBoard;
@@ -21,8 +21,11 @@ internal static class BoardEndpoints
         app.MapPost("/api/resign", (BoardLeader leader) => leader.Resign());
         app.MapPost("/api/lock", (BoardLock boardLock) => boardLock.Take());
         app.MapDelete("/api/lock", (BoardLock boardLock) => boardLock.ReleaseAsync());
-        app.MapPut("/api/motto", ([FromBody] string motto, ICoordinationClient client, CancellationToken aborted) =>
-            BoardMotto.SaveAsync(client, motto, aborted));
+        app.MapPut("/api/motto", async ([FromBody] string motto, IConfigurationWriter settings, CancellationToken aborted) =>
+        {
+            await settings.SetAsync(BoardSettings.MottoKey, motto, cancellationToken: aborted);
+            return Results.Ok();
+        });
     }
 
     /// <summary>Streams states to one browser until it disconnects or the application stops. A slow browser skips old states.</summary>

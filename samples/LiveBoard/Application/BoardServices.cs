@@ -10,11 +10,10 @@ internal static class BoardServices
     public static void AddBoard(this WebApplicationBuilder builder, string server, BoardIdentity identity)
     {
         builder.Configuration["ConnectionStrings:Coordination"] = server;
-        builder.Configuration.AddCoordination(server, BoardSettings.Root, source => source.Optional = true);
-        builder.Services.AddCoordinationLiveOptions();
-        builder.Services.Configure<BoardSettings>(builder.Configuration.GetSection("Board"));
         builder.Services.Configure<CoordinationOptions>(static options => options.SessionTimeout = SessionTimeout);
         builder.AddCoordination()
+            .AddConfiguration(BoardSettings.Root, source => source.Optional = true)
+            .AddLiveOptions<BoardSettings>("Board")
             .AddLocks(BoardLock.BasePath, options => options.Identity = identity.Id)
             .AddElectedService<BoardLeader>(BoardLeader.ElectionPath, options => options.ParticipantId = identity.Id)
             .AddServiceRegistration(BoardIdentity.Service, options =>

@@ -4,7 +4,7 @@ namespace LiveBoard;
 internal sealed class BoardSettings
 {
     public const string Root = "/liveboard/config";
-    public const string MottoPath = Root + "/Board/Motto";
+    public const string MottoKey = "Board:Motto";
 
     public string Motto { get; set; } = "";
 }

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Coordination.Client;
+using Coordination.Recipes;
 using Microsoft.AspNetCore.Mvc;
 
 namespace LiveBoard;
@@ -7,11 +7,15 @@ namespace LiveBoard;
 /// <summary>The HTTP API of the tour's page: one stream of server-sent events, and an endpoint for each button.</summary>
 internal sealed class TourEndpoints(TourInstance[] instances, TourServers servers, TourObserver observer, Timeline timeline)
 {
-    public void Map(WebApplication app, ICoordinationClient client)
+    public void Map(WebApplication app, IConfigurationWriter settings)
     {
         CancellationToken stopping = app.Lifetime.ApplicationStopping;
         app.MapGet("/api/tour", (CancellationToken aborted) => TypedResults.ServerSentEvents(StreamAsync(stopping, aborted)));
-        app.MapPut("/api/motto", ([FromBody] string motto, CancellationToken aborted) => BoardMotto.SaveAsync(client, motto, aborted));
+        app.MapPut("/api/motto", async ([FromBody] string motto, CancellationToken aborted) =>
+        {
+            await settings.SetAsync(BoardSettings.MottoKey, motto, cancellationToken: aborted);
+            return Results.Ok();
+        });
 
         // A reload aborts this request, but the server must still restart.
         app.MapDelete("/api/leader/{id:long}", (long id) => servers.StopLeaderAsync(id, stopping));

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Coordination.Client;
+using Coordination.Recipes;
 using Coordination.Server;
 
 namespace LiveBoard;
@@ -40,7 +41,8 @@ internal static class TourHost
     {
         await using EmbeddedEnsemble ensemble = await StartEnsembleAsync(builder.Configuration.GetValue("port", 2181), stop);
         await using var client = CoordinationClient.Create(ensemble.ConnectionString);
-        await BoardMotto.SaveAsync(client, "Ship small, ship often", stop);
+        var settings = new ConfigurationWriter(client, BoardSettings.Root);
+        await settings.SetAsync(BoardSettings.MottoKey, "Ship small, ship often", cancellationToken: stop);
         var timeline = new Timeline();
         await using var observer = new TourObserver(client, timeline);
 
@@ -55,7 +57,7 @@ internal static class TourHost
         builder.UsePageAddress();
         await using WebApplication app = builder.Build();
         app.UsePage("tour.html");
-        new TourEndpoints([first, second, third], new TourServers(ensemble, observer, timeline), observer, timeline).Map(app, client);
+        new TourEndpoints([first, second, third], new TourServers(ensemble, observer, timeline), observer, timeline).Map(app, settings);
         await app.StartAsync(CancellationToken.None);
         Console.WriteLine($"LiveBoard: {app.Urls.First()} (three instances), using embedded servers {ensemble.ConnectionString}");
         Console.WriteLine("Open the first address in a browser. Press Ctrl+C to stop.");

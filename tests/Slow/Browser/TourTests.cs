@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
+using Coordination.Client;
+using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
@@ -64,6 +66,25 @@ public sealed class TourTests(Chromium chromium) : IDisposable
         await Expect(Events(tour, "the leader, stopped")).ToHaveCountAsync(1);
         await Expect(Events(tour, "lock.* after")).ToHaveTextAsync([Pattern(@"^The lock became free, [\d.]+ s after board-1 crashed\.")]);
         await Expect(tour["stop-leader"]).ToBeEnabledAsync();
+    }
+
+    [Fact]
+    public async Task Every_instance_reports_its_configuration_and_a_saved_motto_is_in_the_history()
+    {
+        const string Root = "/liveboard/config";
+        await using Board tour = await Board.TourAsync(chromium, _directory.Path);
+        await using Board joined = await Board.JoinAsync(chromium, tour.Server);
+        await using CoordinationClient client = TestClient.Create(tour.Server);
+
+        await joined["motto-input"].FillAsync("Tea");
+        await joined["motto-input"].PressAsync("Enter");
+        await joined.SeesAsync("motto", "Tea");
+
+        Assert.Equal(2, (await new ConfigurationWriter(client, Root).GetHistoryAsync(Cancellation)).Count(static change => change.KeyCount == 1));
+        await Eventually.HoldsAsync(
+            async () => (await ConfigurationRollout.GetInstancesAsync(client, Root, Cancellation))
+                .Count(static instance => instance.State == RolloutState.Applied) == 4,
+            static () => "not every instance has reported the motto");
     }
 
     [Fact]
