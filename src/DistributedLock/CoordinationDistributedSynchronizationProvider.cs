@@ -36,7 +36,7 @@ public sealed class CoordinationDistributedSynchronizationProvider
 
     /// <summary>Creates a semaphore.</summary>
     /// <param name="name">The name of the semaphore. Names are case-sensitive.</param>
-    /// <param name="maxCount">The maximum number of concurrent holders. All processes must pass the same value.</param>
+    /// <param name="maxCount">The maximum number of concurrent holders. If callers pass different values, each applies its own.</param>
     /// <returns>The semaphore.</returns>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
         new SemaphoreAdapter(name, _locks.CreateSemaphore(RecipeName.Of(name), maxCount));

@@ -19,7 +19,8 @@ public static class LockExtensions
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the semaphore.</param>
     /// <param name="maxCount">
-    /// The maximum number of concurrent leases. The server does not store this value, so all processes must use the same one.
+    /// The maximum number of concurrent leases. The server does not store this value. If callers pass different values, each
+    /// applies its own, so the number of leases never exceeds the largest.
     /// </param>
     /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The semaphore.</returns>

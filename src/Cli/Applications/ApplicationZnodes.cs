@@ -43,7 +43,12 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
             if (root.IsAtOrBelow(other.Root) || other.Root.IsAtOrBelow(root))
                 throw new CliException(ExitCodes.Conflict, $"{root} overlaps {other.Root}, the root of the application '{other.Name}'.");
             if (other.Services.Intersect(application.Services, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } service)
-                throw new CliException(ExitCodes.Conflict, $"The service '{service}' belongs to the application '{other.Name}'.");
+            {
+                throw new CliException(
+                    ExitCodes.Conflict,
+                    $"The service '{service}' belongs to the application '{other.Name}'. All applications of an ensemble share service names, "
+                    + $"so their calls to it reach '{other.Name}'. Use one ensemble for each environment, such as staging and production.");
+            }
         }
     }
 

@@ -34,7 +34,8 @@ public interface IDistributedLockProvider
     /// <summary>Creates a semaphore.</summary>
     /// <param name="name">The name, relative to the base path.</param>
     /// <param name="maxCount">
-    /// The maximum number of concurrent leases. The server does not store this value, so all processes must use the same one.
+    /// The maximum number of concurrent leases. The server does not store this value. If callers pass different values, each
+    /// applies its own, so the number of leases never exceeds the largest.
     /// </param>
     /// <returns>The semaphore.</returns>
     IDistributedSemaphore CreateSemaphore(string name, int maxCount);
@@ -42,7 +43,8 @@ public interface IDistributedLockProvider
     /// <summary>Creates a semaphore at a specified znode path, ignoring the base path.</summary>
     /// <param name="path">The path of the semaphore.</param>
     /// <param name="maxCount">
-    /// The maximum number of concurrent leases. The server does not store this value, so all processes must use the same one.
+    /// The maximum number of concurrent leases. The server does not store this value. If callers pass different values, each
+    /// applies its own, so the number of leases never exceeds the largest.
     /// </param>
     /// <returns>The semaphore.</returns>
     IDistributedSemaphore CreateSemaphoreAt(ZnodePath path, int maxCount);

@@ -84,6 +84,7 @@ public sealed class ApplicationTests
             ("app add shop --identity ensemble/admin.pem", ExitCodes.Conflict, "reserved"),
             ("app add shop --identity /CN=shop", ExitCodes.Usage, "RFC 2253"),
             ("app add shop --service Carts", ExitCodes.Conflict, "belongs to the application 'orders'"),
+            ("app add orders-staging --service orders", ExitCodes.Conflict, "one ensemble for each environment"),
             ("app add shop --root /team", ExitCodes.Conflict, "overlaps"),
             ("app add shop --root /team/orders/part", ExitCodes.Conflict, "overlaps"),
             ("app add shop --root /apps/:services", ExitCodes.Usage, "shared"),

@@ -23,6 +23,34 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
+    public async Task While_the_counts_differ_each_caller_applies_its_own_and_no_holder_loses_its_lease()
+    {
+        IDistributedSemaphore small = _one.CreateSemaphore(Path, 2), large = _two.CreateSemaphore(Path, 4);
+        await using IDistributedSemaphoreLeases old = await small.AcquireAsync(2);
+        await using IDistributedSemaphoreLeases added = await large.AcquireAsync(2);
+        Assert.Null(await large.TryAcquireAsync());
+        Assert.True(await old.ConfirmAsync());
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 4);
+
+        Task<IDistributedSemaphoreHandle> waiter = small.AcquireAsync().AsTask();
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 5);
+        await old.DisposeAsync();
+
+        // The waiter takes up one of the two places that the larger count has left.
+        await using (IDistributedSemaphoreHandle? third = await large.TryAcquireAsync())
+        {
+            Assert.NotNull(third);
+            Assert.Null(await large.TryAcquireAsync());
+        }
+
+        Assert.False(waiter.IsCompleted);
+        Assert.True(await added.ConfirmAsync());
+        await added.Leases[0].DisposeAsync();
+        await using IDistributedSemaphoreHandle granted = await waiter.WaitAsync(Hang.Limit);
+        Assert.Null(await small.TryAcquireAsync());
+    }
+
+    [Fact]
     public async Task A_released_lease_goes_to_the_longest_waiter()
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1, new() { Identity = "holder" }).AcquireAsync();

@@ -25,7 +25,7 @@ public sealed class OutageTests
         string code = Block("production.md", "csharp", WebProgram);
         await using var orders = new PageApplication(production.Directory.Combine("orders"), VariablesOf("orders"));
         await using var billing = new PageApplication(production.Directory.Combine("billing"), VariablesOf("billing"));
-        await orders.BuildAsync(code);
+        await orders.BuildAsync(WithStartupWork(code));
         await billing.BuildAsync(code.Replace("\"orders\"", "\"billing\"", StringComparison.Ordinal));
         ProductionApplication[] running = await Task.WhenAll(orders.StartAsync(), billing.StartAsync());
         await running[0].WaitForAsync("/health", "Healthy");
@@ -40,6 +40,7 @@ public sealed class OutageTests
         await AssertServesAsync(restarted[0], "/vat", "21");
         await AssertServesAsync(restarted[1], "/vat", "7");
         await AssertServesAsync(restarted[0], "/alive", "Healthy");
+        Assert.Equal("imported", await File.ReadAllTextAsync(production.Directory.Combine("orders/catalog"), Cancellation));
 
         await production.RestartMemberAsync(1);
         await restarted[0].WaitForAsync("/health", "Healthy");
@@ -67,6 +68,57 @@ public sealed class OutageTests
         await server.RestartAsync(Cancellation);
         await restarted.WaitForAsync("/health", "Healthy");
     }
+
+    [Fact]
+    public async Task The_pipeline_keeps_run_time_values_and_its_application_restarts_without_a_server()
+    {
+        const string Page = "cli/config-pipeline.md";
+        await using var production = new ProductionEnsemble();
+        await production.FollowAsync("Start with one server");
+        await production.FollowAsync("Add the applications");
+        await production.FollowAsync("Deploy them");
+        Dictionary<string, string?> variables = VariablesOf("orders");
+        variables["RuntimeFallbackFile"] = "../state/orders/runtime.json";
+        await using var orders = new PageApplication(production.Directory.Combine("orders"), variables);
+        await orders.BuildAsync(BeforeRun(Block(Page, "csharp", WebProgram), """
+            app.MapGet("/", (IConfiguration values) => $"{values["Rate"]},{values["Old"]},{values["Plan"]}");
+            app.MapGet("/upgrade", async (IConfigurationWriter writer) => (await writer.SetAsync("Plan", "gold")).Revision);
+            """));
+        string file = production.Directory.Combine("orders.json");
+
+        await File.WriteAllTextAsync(file, """{"Rate": 1, "Old": 1, "Plan": "free"}""", Cancellation);
+        await FollowAsync("--no-wait");
+        ProductionApplication running = await orders.StartAsync();
+        await running.WaitForAsync("/", "1,1,free");
+        await Eventually.HoldsAsync(() => File.Exists(production.Directory.Combine("state/orders/runtime.json")), () => running.Process.Output);
+        await Eventually.HoldsAsync(async () => await Record.ExceptionAsync(() => FollowAsync("config status")) is null, () => running.Process.Output);
+        await running.GetAsync("/upgrade");
+
+        await File.WriteAllTextAsync(file, """{"Rate": 2, "Plan": "free"}""", Cancellation);
+        await FollowAsync("--prune");
+        await running.WaitForAsync("/", "2,,gold");
+        await FollowAsync("--prune");
+
+        Assert.True(await production.Members[1].StopAsync(Hang.Limit));
+        ProductionApplication restarted = await orders.StartAsync();
+        Assert.Equal("2,,gold", await restarted.GetAsync("/"));
+
+        async Task FollowAsync(string text)
+        {
+            foreach (string command in Block(Page, "sh", text).Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                await production.SucceedAsync(command.Split(' ')[1..]);
+        }
+    }
+
+    /// <summary>Adds the lock page's example of work that runs once, with a file as its database.</summary>
+    private static string WithStartupWork(string program) => BeforeRun(program, $"""
+        {Block("recipes/locks.md", "csharp", "import-catalog")}
+        static Task<bool> IsCatalogImportedAsync(CancellationToken ct) => Task.FromResult(File.Exists("catalog"));
+        static Task ImportCatalogAsync(CancellationToken ct) => File.AppendAllTextAsync("catalog", "imported", ct);
+        """);
+
+    private static string BeforeRun(string program, string code) =>
+        "using Coordination.Recipes;\n" + program.Replace("app.Run();", $"{code}\napp.Run();", StringComparison.Ordinal);
 
     private static async Task OutlastSessionAsync(ProductionApplication application, string path, string expected)
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Data.Common;
 using Coordination.Client;
 using Coordination.Server;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.Time.Testing;
@@ -22,7 +23,7 @@ public sealed class FencedWriteTests
         string[] types = [.. blocks.Where(static block => block.StartsWith("\ninternal ", StringComparison.Ordinal))];
 
         Assert.Contains(IdleLimit, page, StringComparison.Ordinal);
-        Assert.Equal(4, types.Length);
+        Assert.Equal(5, types.Length);
         Assert.All(types, block => Assert.Contains(block, code, StringComparison.Ordinal));
     }
 
@@ -97,6 +98,64 @@ public sealed class FencedWriteTests
         await using BankContext db = await next.Get<IDbContextFactory<BankContext>>().CreateDbContextAsync(Cancellation);
         await Eventually.HoldsAsync(async () => !await db.Outbox.AnyAsync(Cancellation), static () => "the outbox is not empty");
         Assert.Equal([1L, 2L, 3L], next.Published);
+    }
+
+    [Fact]
+    public async Task Opposite_transfers_on_two_instances_are_never_fenced_out()
+    {
+        await using PostgreSqlServer database = new();
+        await database.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
+        await using WebApplication first = BuildBank(server, database), second = BuildBank(server, database);
+        await first.Services.GetRequiredService<BankMigrator>().MigrateAsync(Cancellation);
+        await using BankContext db = await first.Services.GetRequiredService<IDbContextFactory<BankContext>>().CreateDbContextAsync(Cancellation);
+        db.Accounts.Add(new() { Id = 2 });
+        await db.SaveChangesAsync(Cancellation);
+        await Task.WhenAll(first.StartAsync(Cancellation), second.StartAsync(Cancellation));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
+        string[] transfers = ["1/transfers/2?amount=3", "2/transfers/1?amount=1", "2/transfers/2?amount=7"];
+        int failed = 0;
+
+        await Parallel.ForAsync(0, 288, new ParallelOptions { MaxDegreeOfParallelism = 12 }, async (i, token) =>
+        {
+            string address = (i % 2 == 0 ? first : second).Urls.Single();
+            using HttpResponseMessage response = await http.PostAsync($"{address}/accounts/{transfers[i % 3]}", content: null, token);
+            if (!response.IsSuccessStatusCode)
+                Interlocked.Increment(ref failed);
+        });
+
+        Assert.Equal(0, failed);
+        Assert.Equal([-192m, 192m], await db.Accounts.OrderBy(a => a.Id).Select(a => a.Balance).ToListAsync(Cancellation));
+    }
+
+    [Fact]
+    public async Task An_instance_needs_no_server_when_no_migration_is_pending()
+    {
+        await using PostgreSqlServer database = new();
+        await database.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
+        await using WebApplication first = BuildBank(server, database);
+        await first.Services.GetRequiredService<BankMigrator>().MigrateAsync(Cancellation);
+        await using EmbeddedLink link = server.OpenLink();
+        await link.RefuseAsync();
+        var services = new ServiceCollection();
+        services.AddCoordination(link.ConnectionString).AddLocks();
+        services.AddSingleton<BankMigrator>().AddDbContextFactory<BankContext>(options => options.UseNpgsql(database.ConnectionString));
+        await using ServiceProvider restarted = services.BuildServiceProvider();
+
+        Assert.Null(await Record.ExceptionAsync(() => restarted.GetRequiredService<BankMigrator>().MigrateAsync(Cancellation)));
+    }
+
+    private static WebApplication BuildBank(EmbeddedServer server, PostgreSqlServer database)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Services.AddRoutingCore().AddSingleton<BankMigrator>();
+        builder.Services.AddDbContextFactory<BankContext>(options => options.UseNpgsql(database.ConnectionString));
+        builder.AddCoordination(server.ConnectionString).UseTestClock().AddExceptionHandler();
+        WebApplication app = builder.Build();
+        Transfers.Map(app);
+        return app;
     }
 
     private sealed class PausePoint

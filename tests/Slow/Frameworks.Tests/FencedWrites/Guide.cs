@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Coordination.AspNetCore;
 using Coordination.Recipes;
 using Microsoft.EntityFrameworkCore;
 
@@ -56,13 +57,40 @@ internal sealed class Deposits(IDistributedLockProvider locks, IDbContextFactory
     }, aborted);
 }
 
-internal sealed class BankMigrator(IDistributedLockProvider locks, IDbContextFactory<BankContext> contexts)
+internal static class Transfers
 {
-    public Task MigrateAsync(CancellationToken stopping) => locks.RunAsync("migrations", async ct =>
+    public static void Map(WebApplication app) => app.MapPost("/accounts/{from}/transfers/{to}", TransferAsync)
+        .RequireLock("accounts/{from}", TimeSpan.FromSeconds(5))
+        .RequireLock("accounts/{to}", TimeSpan.FromSeconds(5));
+
+    private static async Task TransferAsync(
+        int from, int to, decimal amount, IRequestLocks held, IDbContextFactory<BankContext> contexts, CancellationToken ct)
     {
         await using BankContext db = await contexts.CreateDbContextAsync(ct);
-        await db.Database.MigrateAsync(ct);
-    }, stopping);
+        BankAccount source = await ClaimAsync(db, from, held[$"accounts/{from}"].FencingToken, ct);
+        BankAccount target = await ClaimAsync(db, to, held[$"accounts/{to}"].FencingToken, ct);
+        source.Balance -= amount;
+        target.Balance += amount;
+        await db.SaveChangesAsync(ct);   // one transaction, which checks both tokens
+    }
+
+    private static async Task<BankAccount> ClaimAsync(BankContext db, int id, long token, CancellationToken ct)
+    {
+        await db.Accounts.Where(a => a.Id == id && a.FencingToken < token)
+            .ExecuteUpdateAsync(set => set.SetProperty(a => a.FencingToken, token), ct);
+        BankAccount account = await db.Accounts.SingleAsync(a => a.Id == id, ct);
+        return account.FencingToken == token ? account : throw new DbUpdateConcurrencyException($"A later holder has claimed account {id}.");
+    }
+}
+
+internal sealed class BankMigrator(IDistributedLockProvider locks, IDbContextFactory<BankContext> contexts)
+{
+    public async Task MigrateAsync(CancellationToken stopping)
+    {
+        await using BankContext db = await contexts.CreateDbContextAsync(stopping);
+        if ((await db.Database.GetPendingMigrationsAsync(stopping)).Any())
+            await locks.RunAsync("migrations", ct => db.Database.MigrateAsync(ct), stopping);
+    }
 }
 
 internal interface IMessageBroker

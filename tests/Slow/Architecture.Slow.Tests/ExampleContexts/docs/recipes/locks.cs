@@ -8,6 +8,7 @@ static class ExampleContext
     public static int to => 2;
     public static Task PayAsync(int order, CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task<int> SendInvoicesAsync(CancellationToken cancellationToken) => Task.FromResult(0);
+    public static Task<bool> IsCatalogImportedAsync(CancellationToken cancellationToken) => Task.FromResult(false);
     public static Task ImportCatalogAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task AppendAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
     public static void Append(CancellationToken cancellationToken) { }
