@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Http.Json;
 using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Integrations.Tests;
@@ -24,8 +24,8 @@ public sealed class ExceptionHandlerTests(ServerFixture server) : IClassFixture<
         (new ConnectionUnavailableException(Address), 503, Interrupted),
         (new OutcomeUnknownException(Address), 503, Interrupted),
         (new SessionLostException(Address), 503, Interrupted),
-        (new CoordinationException(ErrorCode.NotReadOnly, Address), 503, Interrupted),
-        (new CoordinationException(ErrorCode.ThrottledOp, Address), 503, Interrupted),
+        (new CoordinationException(Protocol.ErrorCode.NotReadOnly, Address), 503, Interrupted),
+        (new CoordinationException(Protocol.ErrorCode.ThrottledOp, Address), 503, Interrupted),
         (new AccessDeniedException("/locks"), 500, null),
         (new TimeoutException(), 500, null),
         (new OperationCanceledException(), 500, null),
