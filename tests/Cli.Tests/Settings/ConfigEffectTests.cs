@@ -104,6 +104,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     [InlineData("set A 2; set A 3; revert 3", ExitCodes.Success, "A=1")]
     [InlineData("rm A; set B 1", ExitCodes.Success, "A=1 B=1")]
     [InlineData("rm A; set A 3", ExitCodes.Conflict, "A=3")]
+    [InlineData("rm A; set a 3", ExitCodes.Conflict, "a=3")]
     [InlineData("set S:X 1; /B 1; set S:Y 1", ExitCodes.Success, "A=1 B=1 S:Y=1")]
     [InlineData("set A 2; /A 3; set B 1", ExitCodes.Conflict, "A=3 B=1")]
     [InlineData("set A 2; /A; set B 1", ExitCodes.Conflict, "B=1")]

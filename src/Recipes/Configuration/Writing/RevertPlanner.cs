@@ -35,12 +35,22 @@ internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfigur
         }
 
         ConfigurationPlan plan = stored.PlanZnodes(replaced);
+        if (plan.After.Values.Keys.SelectMany(key => RivalsOf(key, plan)).ToArray() is [var rival, ..])
+            throw Conflict(rival, Invariant($"was set after revision {change.Number}, and has a key that the revert would restore"));
+
         plan.DefaultMessage = Invariant($"Revert revision {change.Number}");
         return plan;
     }
 
     private static CoordinationException Conflict(ZnodePath path, string reason) =>
         new(ErrorCode.BadVersion, $"{path} {reason}. Nothing was changed. Set the keys that you want to restore, or roll back.", path);
+
+    /// <summary>A removed key can have returned in another znode, for example with another spelling.</summary>
+    private IEnumerable<ZnodePath> RivalsOf(string key, ConfigurationPlan plan)
+    {
+        IReadOnlyList<ZnodePath> current = stored.Snapshot.GetPaths(key);
+        return plan.After.GetPaths(key).Except(current).Any() ? current.Where(path => stored.Contains(path) && !plan.Contents.ContainsKey(path)) : [];
+    }
 
     private bool Holds(ZnodePath path, ZnodeContent content) => stored.Znodes.TryGetValue(path, out Znode? znode)
         ? content.Data is { } data && znode.Data.Span.SequenceEqual(data)
