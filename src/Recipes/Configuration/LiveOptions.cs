@@ -67,6 +67,8 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
     private readonly Lock _gate = new();
     private IChangeToken[] _tokens = [];
     private volatile object? _valid;
+    private IChangeToken[] _storedTokens = [];
+    private int _otherReloads;
 
     public OptionsGuard Guard => guard;
 
@@ -81,7 +83,11 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
     /// <summary>Finds the run that created a live options object. Returns null for any other object.</summary>
     public static OptionsAttempt? RunOf(object? options) => OriginOf(options)?.Run;
 
-    public static void RecordOrigin(object options, OptionsGuard owner, OptionsAttempt? run) => Origins.AddOrUpdate(options, new(owner, run));
+    /// <summary>Counts the reloads before a live options object that no stored change explains, such as those of a file.</summary>
+    public static int OtherReloadsBefore(object? options) => OriginOf(options)?.OtherReloads ?? 0;
+
+    public static void RecordOrigin(object options, OptionsGuard owner, OptionsAttempt? run, int otherReloads = 0) =>
+        Origins.AddOrUpdate(options, new(owner, run, otherReloads));
 
     public object Get()
     {
@@ -92,8 +98,12 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
 
             // Get the change tokens before binding, so that a change during binding causes the options to be bound again.
             _tokens = [.. currentTokens];
-            object valid = guard.Resolve(setup, OptionsAttempt.Run(setup, name), _valid);
-            RecordOrigin(valid, guard, guard.Successes.FirstOrDefault());
+            if (_valid is not null && !Array.Exists(_storedTokens, static token => token.HasChanged))
+                _otherReloads++;
+            OptionsAttempt attempt = OptionsAttempt.Run(setup, name);
+            _storedTokens = [.. attempt.Values.Keys.Select(static provider => provider.GetReloadToken())];
+            object valid = guard.Resolve(setup, attempt, _valid);
+            RecordOrigin(valid, guard, guard.Successes.FirstOrDefault(), _otherReloads);
             _valid = valid;
             return valid;
         }
@@ -116,5 +126,5 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
 
     private static Origin? OriginOf(object? options) => options is not null && Origins.TryGetValue(options, out Origin? found) ? found : null;
 
-    private sealed record Origin(OptionsGuard Guard, OptionsAttempt? Run);
+    private sealed record Origin(OptionsGuard Guard, OptionsAttempt? Run, int OtherReloads);
 }

@@ -31,7 +31,7 @@ public static class CoordinationOptionsMonitorExtensions
     /// The comparer that detects changes. By default, a type's own <c>Equals</c> method is used if it has one; otherwise, and for records,
     /// its properties are compared, including the values under an <c>IConfigurationSection</c>. With Native AOT, nested objects are compared
     /// only by their own equality, so options that contain classes without value equality are emitted on every reload.
-    /// The result of a <see cref="Lazy{T}"/> or a task is not compared.
+    /// The result of a <see cref="Lazy{T}"/> or a task is not compared. Plain options are emitted whenever setup code assigns a new one.
     /// </param>
     /// <param name="logger">The logger for exceptions thrown by subscribers, or <see langword="null"/> to not log them.</param>
     /// <returns>The sequence of option values. A new value that fails validation is skipped.</returns>

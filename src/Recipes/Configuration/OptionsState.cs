@@ -12,7 +12,7 @@ namespace Coordination.Recipes;
 /// </summary>
 /// <remarks>
 /// A value that cannot be inspected counts as changed, so a subscriber may receive a duplicate. Lazy values and tasks are never read.
-/// For live options, the stored keys that the setup code read are compared in their place.
+/// Those that setup code supplies are compared by reference, or for live options by what may have changed their inputs.
 /// </remarks>
 internal sealed class OptionsState
 {
@@ -24,9 +24,9 @@ internal sealed class OptionsState
 
     private readonly List<object?> _parts = [];
     private readonly Dictionary<object, int> _visited = new(ReferenceEqualityComparer.Instance);
+    private readonly List<object?> _deferred = [];
     private readonly Type? _onlyKnownType;
     private bool _isIncomplete;
-    private bool _hasDeferredValue;
 
     /// <summary>Copies the values of an options object.</summary>
     /// <param name="onlyKnownType">With Native AOT, the only type whose properties are available to reflection; otherwise null.</param>
@@ -34,8 +34,10 @@ internal sealed class OptionsState
     {
         _onlyKnownType = onlyKnownType;
         Add(() => options, depth: 0);
-        if (_hasDeferredValue && LiveOptions.RunOf(options) is { } run)
-            _parts.AddRange(StoredKeysOf(run));
+        if (_deferred.Count > 0 && LiveOptions.RunOf(options) is { } run)
+            _parts.AddRange(StoredKeysOf(run).Append(LiveOptions.OtherReloadsBefore(options)));
+        else
+            _parts.AddRange(_deferred);
         _visited.Clear();
     }
 
@@ -93,7 +95,7 @@ internal sealed class OptionsState
         }
         else if (DeferredValues.IsDeferred(value?.GetType()))
         {
-            _hasDeferredValue = true;
+            _deferred.Add(value);
             _parts.Add(typeof(DeferredValues));
         }
         else if (value is null or IConvertible || HasOwnEquality(value.GetType()))
@@ -131,7 +133,7 @@ internal sealed class OptionsState
                 break;
             case var _ when _onlyKnownType is null && DeferredValues.AreHeldBy(value.GetType()):
                 // Any getter of this object could read its deferred value.
-                AddItems(FieldComparison.FieldsOf(value.GetType()).Select(field => field.GetValue(value)), depth);
+                AddItems(DeferredValues.FieldsToCompare(value.GetType()).Select(field => field.GetValue(value)), depth);
                 break;
             default:
                 AddMembers(value, depth);

@@ -42,10 +42,6 @@ internal sealed class FieldComparison
         if (ReferenceEquals(first, second))
             return true;
 
-        // Whether a deferred value has been computed says nothing about the configuration.
-        if (DeferredValues.IsDeferred(first?.GetType()) && DeferredValues.IsDeferred(second?.GetType()))
-            return true;
-
         _stepsLeft--;
         if (first is null || second is null || first.GetType() != second.GetType() || depth == MaxDepth || _stepsLeft < 0)
             return false;
@@ -56,7 +52,7 @@ internal sealed class FieldComparison
             (Uri x, Uri y) => x.OriginalString == y.OriginalString,
             _ when !_visited.TryAdd(first, second) && ReferenceEquals(_visited[first], second) => true,
             (IEnumerable x, IEnumerable y) when IsStandardCollection(first.GetType()) => HaveEqualItems(x, y, depth),
-            _ => FieldsOf(first.GetType()).All(field => AreEqual(field.GetValue(first), field.GetValue(second), depth + 1)),
+            _ => DeferredValues.FieldsToCompare(first.GetType()).All(field => AreEqual(field.GetValue(first), field.GetValue(second), depth + 1)),
         };
     }
 }

@@ -3,6 +3,7 @@ using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
@@ -37,6 +38,51 @@ public sealed class DeferredOptionsTests : HostFixture
         Assert.Equal("db 1", (await NextAsync()).Database!.Open);
 
         Task<Api> NextAsync() => seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_change_in_another_source_that_reaches_only_a_lazy_value_is_emitted(bool isLive)
+    {
+        await WriteAsync("/config/Api/Port", "1");
+        using IHost host = BuildHost(builder =>
+        {
+            if (isLive)
+                builder.AddLiveOptions<Api>("Api");
+            else
+                builder.Services.AddOptions<Api>().BindConfiguration("Api");
+            builder.Services.AddOptions<Api>().Configure<IConfiguration>(Connect);
+        });
+        var seen = Channel.CreateUnbounded<Api>();
+        using IDisposable subscription = host.Services.GetRequiredService<IOptionsMonitor<Api>>().Observe().Subscribe(api => seen.Writer.TryWrite(api));
+        Assert.True(seen.Reader.TryRead(out _));
+
+        var root = (IConfigurationRoot)host.Services.GetRequiredService<IConfiguration>();
+        root.Providers.First().Set("Address", "db");
+        root.Reload();
+
+        Assert.Equal("db", (await seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit)).Connection!.Value);
+    }
+
+    [Fact]
+    public async Task IOptions_warns_about_a_change_that_reaches_only_a_lazy_value()
+    {
+        await WriteAsync("/config/Address", "old");
+        using IHost host = BuildHost(static builder => builder.AddLiveOptions<Api>("Api").Services.AddOptions<Api>().Configure<IConfiguration>(Connect));
+        Assert.Equal("old", host.Services.GetRequiredService<IOptions<Api>>().Value.Connection!.Value);
+        await host.StartAsync();
+
+        await WriteAsync("/config/Address", "new");
+
+        ConfigurationInstance instance = Assert.Single(await (await ConfigurationRollout.BeginAsync(Writer, "/config")).WaitAsync(Hang.Limit));
+        Assert.Equal("Address", Assert.Single(instance.Warnings).Key);
+    }
+
+    private static void Connect(Api api, IConfiguration root)
+    {
+        string address = root["Address"] ?? "";
+        api.Connection = new(() => address);
     }
 
     public sealed class Database(Lazy<string> connection)
