@@ -68,6 +68,7 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
     private IChangeToken[] _tokens = [];
     private volatile object? _valid;
     private IChangeToken[] _storedTokens = [];
+    private PinnedValues _stored = [];
     private int _otherReloads;
 
     public OptionsGuard Guard => guard;
@@ -83,7 +84,7 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
     /// <summary>Finds the run that created a live options object. Returns null for any other object.</summary>
     public static OptionsAttempt? RunOf(object? options) => OriginOf(options)?.Run;
 
-    /// <summary>Counts the reloads before a live options object that no stored change explains, such as those of a file.</summary>
+    /// <summary>Counts the reloads before a live options object that came from another source, or changed a key that is read directly.</summary>
     public static int OtherReloadsBefore(object? options) => OriginOf(options)?.OtherReloads ?? 0;
 
     public static void RecordOrigin(object options, OptionsGuard owner, OptionsAttempt? run, int otherReloads = 0) =>
@@ -101,6 +102,9 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
             if (_valid is not null && !Array.Exists(_storedTokens, static token => token.HasChanged))
                 _otherReloads++;
             OptionsAttempt attempt = OptionsAttempt.Run(setup, name);
+            if (_stored.Any(old => !old.Key.DirectReads.Agree(old.Value, attempt.Values.Of(old.Key))))
+                _otherReloads++;
+            _stored = attempt.Values;
             _storedTokens = [.. attempt.Values.Keys.Select(static provider => provider.GetReloadToken())];
             object valid = guard.Resolve(setup, attempt, _valid);
             RecordOrigin(valid, guard, guard.Successes.FirstOrDefault(), _otherReloads);

@@ -9,8 +9,12 @@ internal class SnapshotProvider : ConfigurationProvider
 
     public ConfigurationValues Values { get => _values; set => _values = value; }
 
+    public DirectReads DirectReads { get; } = new();
+
     public override bool TryGet(string key, out string? value)
     {
+        if (SnapshotScope.Current is null)
+            DirectReads.AddKey(key);
         SnapshotScope.Current?.Reads?.Add(key);
         return SnapshotScope.ValuesOf(this).Keys.TryGetValue(key, out value);
     }
@@ -19,6 +23,8 @@ internal class SnapshotProvider : ConfigurationProvider
 
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
     {
+        if (SnapshotScope.Current is null)
+            DirectReads.AddSection(parentPath ?? "");
         SnapshotScope.Current?.Reads?.Add(parentPath ?? "");
         SnapshotScope.Current?.Reads?.Listed.Add(parentPath ?? "");
         return [.. SnapshotScope.ValuesOf(this).ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];

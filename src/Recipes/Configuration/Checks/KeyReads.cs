@@ -40,7 +40,9 @@ internal sealed class KeyReads
         .Concat(Listed.SelectMany(path => earlier.ChildrenOf(path.Length == 0 ? null : path).Select(name => Combine(path, name))).Where(path => !later.Has(path)));
 
     /// <summary>Whether these reads have the same results in two sets of values.</summary>
-    public bool Agree(ConfigurationValues x, ConfigurationValues y) => x == y || (!Paths.Any(path => x.Differs(y, path))
-        && Listed.Select(static path => path.Length == 0 ? null : path)
-            .All(path => x.ChildrenOf(path).ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(y.ChildrenOf(path))));
+    public bool Agree(ConfigurationValues x, ConfigurationValues y) => x == y || Agree(Paths, Listed, x, y);
+
+    public static bool Agree(IEnumerable<string> keys, IEnumerable<string> sections, ConfigurationValues x, ConfigurationValues y) =>
+        !keys.Any(key => x.Differs(y, key)) && sections.Select(static path => path.Length == 0 ? null : path)
+            .All(path => x.ChildrenOf(path).ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(y.ChildrenOf(path)));
 }

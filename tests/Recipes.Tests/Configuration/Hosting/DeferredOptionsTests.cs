@@ -31,6 +31,8 @@ public sealed class DeferredOptionsTests : HostFixture
 
         await WriteAsync("/config/Unrelated", "1");
         await (await ConfigurationRollout.BeginAsync(Writer, "/config")).WaitAsync(Hang.Limit);
+        await WriteAsync("/config/Unrelated", "2");
+        await (await ConfigurationRollout.BeginAsync(Writer, "/config")).WaitAsync(Hang.Limit);
         await WriteAsync("/config/Api/Port", "2");
         Assert.Equal((2, 0), ((await NextAsync()).Port, created));
 
@@ -63,6 +65,22 @@ public sealed class DeferredOptionsTests : HostFixture
         root.Reload();
 
         Assert.Equal("db", (await seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit)).Connection!.Value);
+    }
+
+    [Fact]
+    public async Task A_change_of_a_key_that_only_a_lazy_value_reads_is_emitted()
+    {
+        await WriteAsync("/config/Address", "old");
+        using IHost host = BuildHost(static builder => builder.AddLiveOptions<Api>("Api").Services.AddOptions<Api>()
+            .Configure<IConfiguration>(static (api, root) => api.Connection = new(() => root["Address"]!)));
+        await host.StartAsync();
+        var seen = Channel.CreateUnbounded<string>();
+        using IDisposable subscription = host.Services.GetRequiredService<IObservable<Api>>().Subscribe(api => seen.Writer.TryWrite(api.Connection!.Value));
+        Assert.Equal("old", await seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit));
+
+        await WriteAsync("/config/Address", "new");
+
+        Assert.Equal("new", await seen.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit));
     }
 
     [Fact]
