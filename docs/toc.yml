@@ -56,6 +56,7 @@
     - href: cli/znodes.md
     - href: cli/recipes.md
     - href: cli/config.md
+    - href: cli/config-pipeline.md
     - href: cli/applications.md
     - href: cli/authorities.md
     - href: cli/servers.md
