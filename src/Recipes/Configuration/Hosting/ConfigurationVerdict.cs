@@ -50,6 +50,9 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         IEnumerable<ConfigurationWarning> ofSubscribers = guards.All.Where(static guard => guard.HasLostSubscriber)
             .Select(static guard => new ConfigurationWarning("", $"A subscriber to {guard.Type.Name} threw an exception and receives no more changes. "
                 + "Handle exceptions in the subscriber, and restart the instance."));
+
+        // These checks read every key. Inside a scope, that does not count as a direct read by the application.
+        using var scope = new SnapshotScope();
         return
         [
             .. ofSubscribers.Distinct(),
