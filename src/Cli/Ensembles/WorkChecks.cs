@@ -5,7 +5,7 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The checks of <c>doctor</c> for elected services and partitions. They follow the dashboard's rules.</summary>
+/// <summary>The checks of <c>doctor</c> for elected services and partitions.</summary>
 internal static class WorkChecks
 {
     public static async Task<List<Finding>> RunAsync(ICoordinationClient client, ApplicationMap map, CancellationToken cancellationToken)
@@ -26,11 +26,14 @@ internal static class WorkChecks
         foreach (ZnodePath path in map.Partitioners)
         {
             RecipeReport report = await RecipeInspector.ScanAsync(client, path, new() { IncludeServices = false, IncludeWork = true }, cancellationToken);
-            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path).Select(WorkFindings.Stuck).OfType<Finding>().Select(AsWarning));
+            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path).Select(WorkFindings.Stuck).OfType<Finding>().Select(AsNote));
         }
 
         return findings;
     }
+
+    /// <summary>Healthy work can take minutes to finish its batch in a rebalance, so a wait must not fail <c>--strict</c>.</summary>
+    private static Finding AsNote(Finding found) => AsWarning(found) with { Severity = Severity.Note };
 
     private static Finding AsWarning(Finding found) => new(
         Severity.Warning,

@@ -76,7 +76,7 @@ public sealed class FailingWorkTests
         Assert.Equal("/w: 3 partitions, 1 waiting, 1 without an owner, 1 idle", lines[0]);
         Assert.StartsWith("  eu/5%: waiting on web-1 since ", lines[^3], StringComparison.Ordinal);
         Assert.Equal(["    web-2 takes over when that work has stopped", "  orphan: no owner"], lines[^2..]);
-        Assert.Contains("1 partition waiting for the work on web-1 to stop", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+        Assert.Contains("note     /w: 1 partition waiting for the work on web-1 to stop", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
 
         await CreateAsync(tool, $"/w/members/{Guid.NewGuid()}", "");
         Assert.Equal(JsonValueKind.Null, (await tool.SucceedAsync("partitions", "--json")).Json[0].GetProperty("unowned").ValueKind);
