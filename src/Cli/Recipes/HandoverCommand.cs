@@ -48,7 +48,7 @@ internal sealed class HandoverCommand : CliCommand
         }
     }
 
-    /// <summary>A selector has the znodes of a mutex, but only the holder of a lock names its application.</summary>
-    private static bool MayBeElection(LockDescription queue) =>
-        queue is { Kind: RecipeKind.Election } or { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] };
+    /// <summary>A selector has the znodes of a mutex, so a lock is recognized by its path or by a holder that names its application.</summary>
+    private static bool MayBeElection(LockDescription queue) => queue.Kind == RecipeKind.Election
+        || (queue is { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] } && !queue.Path.Value.Contains("/locks/", StringComparison.Ordinal));
 }

@@ -57,6 +57,16 @@ public sealed class FailingWorkTests
     }
 
     [Fact]
+    public async Task A_handover_leaves_a_lock_with_a_custom_identity_alone()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await CreateAsync(tool, "/locks/a/_c_1-lock-0000000001", "web-1");
+        await CreateAsync(tool, "/locks/a/_c_2-lock-0000000002", "web-2");
+
+        (await tool.RunAsync("handover", "/locks/a", "--timeout", "0")).Expect(ExitCodes.NotFound, "No election");
+    }
+
+    [Fact]
     public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_a_released_member_hides_the_list()
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
