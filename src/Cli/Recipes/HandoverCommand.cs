@@ -40,6 +40,8 @@ internal sealed class HandoverCommand : CliCommand
                 new { Path = path, Previous = ContenderFormat.Json(previous), Leader = ContenderFormat.Json(leader) },
                 $"{LeaderHandover.NameOf(previous)} resigned.",
                 $"The new leader is {LeaderHandover.NameOf(leader)}.");
+            if (handover.WarningAbout(leader) is { } warning)
+                call.Output.Warning(warning);
             return ExitCodes.Success;
         }
         catch (RequestRejectedException e)

@@ -95,7 +95,7 @@ function confirmHandover(leader, election) {
         try {
             const reply = await write('handover', { path: leader.path, created: leader.token });
             dialog.close();
-            toast(`The new leader is ${reply.leader}.`);
+            toast(`The new leader is ${reply.leader}. ${reply.warning ?? ''}`.trim());
             dispatchEvent(new Event('written'));
         } catch (error) {
             target.disabled = false;

@@ -15,13 +15,16 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(5);
 
+    private IReadOnlyList<FailureReport> _failures = [];
+
     public static string NameOf(LockContender participant) =>
         participant.Identity is "" ? $"session {ViewJson.Hex(participant.SessionId)}" : ViewJson.Clip(participant.Identity);
 
     /// <summary>Returns the participants, starting with the leader.</summary>
     public async Task<IReadOnlyList<LockContender>> ReadAsync(CancellationToken cancellationToken)
     {
-        RecipeReport report = await RecipeInspector.ScanAsync(client, path, new() { IncludeServices = false }, cancellationToken);
+        RecipeReport report = await RecipeInspector.ScanAsync(client, path, new() { IncludeServices = false, IncludeWork = true }, cancellationToken);
+        _failures = report.Work.Failures;
         return report.Skipped.Contains(path)
             ? throw new AccessDeniedException(path)
             : report.Elections.Concat(report.Locks).FirstOrDefault(queue => queue.Path == path && isElection(queue))?.Contenders ?? [];
@@ -58,6 +61,11 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
             throw;
         }
     }
+
+    /// <summary>Returns null unless the new leader reports failing work. That is no error, because a report outlasts a repair.</summary>
+    public string? WarningAbout(LockContender leader) => _failures.Any(report => report.Path == path && report.SessionId == leader.SessionId)
+        ? $"The service has been failing on {NameOf(leader)}. If it fails again, leadership can return to the previous leader."
+        : null;
 
     private static bool IsSameInstance(LockContender one, LockContender other) => one.SessionId == other.SessionId && one.Identity == other.Identity;
 

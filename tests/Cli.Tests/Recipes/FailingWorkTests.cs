@@ -67,6 +67,23 @@ public sealed class FailingWorkTests
     }
 
     [Fact]
+    public async Task A_handover_to_a_failing_instance_warns()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        Znode leader = await CreateAsync(tool, "/leaders/a/_c_1-latch-0000000001", "web-1");
+        await CreateAsync(tool, "/leaders/a/_c_2-latch-0000000002", "web-2");
+        await CreateAsync(tool, "/:config-status/failing-work/report", """
+            {"path":"/leaders/a","instance":"web-2","count":1,"failures":[{"name":"","exception":"IOException","since":"2030-01-01T02:00:00Z"}]}
+            """);
+
+        Task<CommandResult> handover = tool.RunAsync("handover", "/leaders/a");
+        await Eventually.HoldsAsync(async () => await tool.Client.ExistsAsync(leader.Path) is { Version: > 0 }, static () => "No request arrived.");
+        await tool.Client.DeleteAsync(leader.Path);
+
+        (await handover).Expect(ExitCodes.Success, "has been failing on web-2");
+    }
+
+    [Fact]
     public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_a_released_member_hides_the_list()
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
