@@ -50,7 +50,8 @@ internal sealed class HandoverCommand : CliCommand
         }
     }
 
-    /// <summary>A selector has the znodes of a mutex, so a lock is recognized by its path or by a holder that names its application.</summary>
+    /// <summary>A selector has the znodes of a mutex, so only the path or the holder's application reveals a lock.</summary>
     private static bool MayBeElection(LockDescription queue) => queue.Kind == RecipeKind.Election
-        || (queue is { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] } && !queue.Path.Value.Contains("/locks/", StringComparison.Ordinal));
+        || (queue is { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] }
+            && !queue.Path.Value.Contains("/locks/", StringComparison.Ordinal));
 }
