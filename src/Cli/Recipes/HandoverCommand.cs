@@ -40,6 +40,8 @@ internal sealed class HandoverCommand : CliCommand
                 new { Path = path, Previous = ContenderFormat.Json(previous), Leader = ContenderFormat.Json(leader) },
                 $"{LeaderHandover.NameOf(previous)} resigned.",
                 $"The new leader is {LeaderHandover.NameOf(leader)}.");
+            if (handover.WarningAbout(leader) is { } warning)
+                call.Output.Warning(warning);
             return ExitCodes.Success;
         }
         catch (RequestRejectedException e)
@@ -48,7 +50,8 @@ internal sealed class HandoverCommand : CliCommand
         }
     }
 
-    /// <summary>A selector has the znodes of a mutex, but only the holder of a lock names its application.</summary>
-    private static bool MayBeElection(LockDescription queue) =>
-        queue is { Kind: RecipeKind.Election } or { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] };
+    /// <summary>A selector has the znodes of a mutex, so only the path or the holder's application reveals a lock.</summary>
+    private static bool MayBeElection(LockDescription queue) => queue.Kind == RecipeKind.Election
+        || (queue is { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] }
+            && !queue.Path.Value.Contains("/locks/", StringComparison.Ordinal));
 }

@@ -57,6 +57,33 @@ public sealed class FailingWorkTests
     }
 
     [Fact]
+    public async Task A_handover_leaves_a_lock_with_a_custom_identity_alone()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await CreateAsync(tool, "/locks/a/_c_1-lock-0000000001", "web-1");
+        await CreateAsync(tool, "/locks/a/_c_2-lock-0000000002", "web-2");
+
+        (await tool.RunAsync("handover", "/locks/a", "--timeout", "0")).Expect(ExitCodes.NotFound, "No election");
+    }
+
+    [Fact]
+    public async Task A_handover_to_a_failing_instance_warns()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        Znode leader = await CreateAsync(tool, "/leaders/a/_c_1-latch-0000000001", "web-1");
+        await CreateAsync(tool, "/leaders/a/_c_2-latch-0000000002", "web-2");
+        await CreateAsync(tool, "/:config-status/failing-work/report", """
+            {"path":"/leaders/a","instance":"web-2","count":1,"failures":[{"name":"","exception":"IOException","since":"2030-01-01T02:00:00Z"}]}
+            """);
+
+        Task<CommandResult> handover = tool.RunAsync("handover", "/leaders/a");
+        await Eventually.HoldsAsync(async () => await tool.Client.ExistsAsync(leader.Path) is { Version: > 0 }, static () => "No request arrived.");
+        await tool.Client.DeleteAsync(leader.Path);
+
+        (await handover).Expect(ExitCodes.Success, "has been failing on web-2");
+    }
+
+    [Fact]
     public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_a_released_member_hides_the_list()
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
@@ -76,7 +103,7 @@ public sealed class FailingWorkTests
         Assert.Equal("/w: 3 partitions, 1 waiting, 1 without an owner, 1 idle", lines[0]);
         Assert.StartsWith("  eu/5%: waiting on web-1 since ", lines[^3], StringComparison.Ordinal);
         Assert.Equal(["    web-2 takes over when that work has stopped", "  orphan: no owner"], lines[^2..]);
-        Assert.Contains("1 partition waiting for the work on web-1 to stop", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+        Assert.Contains("note     /w: 1 partition waiting for the work on web-1 to stop", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
 
         await CreateAsync(tool, $"/w/members/{Guid.NewGuid()}", "");
         Assert.Equal(JsonValueKind.Null, (await tool.SucceedAsync("partitions", "--json")).Json[0].GetProperty("unowned").ValueKind);
