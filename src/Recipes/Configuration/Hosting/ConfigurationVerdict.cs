@@ -33,7 +33,12 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         || !guards.Providers().Any(other => failure.Attempt.Reads.Touch(other.Values)));
 
     /// <summary>Whether options get another value than the stored one, so that their read of a key did not check it.</summary>
-    public bool IsOverridden(ConfigurationValues stored, string key) => stored.Keys.TryGetValue(key, out string? value) && guards.Configuration![key] != value;
+    public bool IsOverridden(ConfigurationValues stored, string key)
+    {
+        // Inside a scope, this does not count as a direct read by the application.
+        using var scope = new SnapshotScope();
+        return stored.Keys.TryGetValue(key, out string? value) && guards.Configuration![key] != value;
+    }
 
     public ConfigurationWarning[] WarningsOf(CoordinationConfigurationProvider provider)
     {
@@ -50,9 +55,6 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         IEnumerable<ConfigurationWarning> ofSubscribers = guards.All.Where(static guard => guard.HasLostSubscriber)
             .Select(static guard => new ConfigurationWarning("", $"A subscriber to {guard.Type.Name} threw an exception and receives no more changes. "
                 + "Handle exceptions in the subscriber, and restart the instance."));
-
-        // These checks read every key. Inside a scope, that does not count as a direct read by the application.
-        using var scope = new SnapshotScope();
         return
         [
             .. ofSubscribers.Distinct(),
