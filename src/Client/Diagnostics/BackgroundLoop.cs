@@ -20,6 +20,9 @@ internal sealed class BackgroundLoop(ICoordinationClient? client, TimeProvider t
     /// <summary>The latest failure, or null if the work has succeeded since.</summary>
     public Exception? Failure { get; private set; }
 
+    /// <summary>Receives every failure, and null for every success.</summary>
+    public Action<Exception?>? Attempted { get; set; }
+
     /// <summary>Whether a failure means that the client is closed permanently, and not that some other object was disposed.</summary>
     public static bool IsClientClosed(Exception failure) => failure switch
     {
@@ -77,6 +80,7 @@ internal sealed class BackgroundLoop(ICoordinationClient? client, TimeProvider t
         if (Failure is not { } previous || Describe(previous) != Describe(failure))
             log(failure);
         Failure = failure;
+        Attempted?.Invoke(failure);
         _problem?.Report($"{subject} failed: {Describe(failure)}.");
     }
 
@@ -90,6 +94,7 @@ internal sealed class BackgroundLoop(ICoordinationClient? client, TimeProvider t
     public void Succeeded()
     {
         Failure = null;
+        Attempted?.Invoke(null);
         _problem?.Clear();
     }
 

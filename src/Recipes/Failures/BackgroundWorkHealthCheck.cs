@@ -21,7 +21,7 @@ internal sealed class BackgroundWorkHealthCheck(ICoordinationClient client) : IH
     private static string Describe(FailureRecord record)
     {
         FailureEntry first = record.Failures[0];
-        string scope = first.Name == FailureTracker.Term ? "" : Invariant($" in {record.Count} of its partitions");
+        string scope = first.Name is FailureTracker.Term or FailureTracker.AllPartitions ? "" : Invariant($" in {record.Count} of its partitions");
         return Invariant($"{record.Path} has been failing{scope} since {first.Since:u} ({first.Exception}).");
     }
 }

@@ -14,6 +14,9 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     /// <summary>The name of an elected service's only work. No partition can have it.</summary>
     public const string Term = "";
 
+    /// <summary>The name under which a partitioner reports that it cannot join its group.</summary>
+    public const string AllPartitions = "(all partitions)";
+
     /// <summary>How long a run must last to end a streak.</summary>
     public static readonly TimeSpan Recovery = TimeSpan.FromMinutes(5);
 
@@ -43,6 +46,15 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
                 Update(name, streak => failure is null ? null : Extend(streak, name, failure));
         }
     }
+
+    /// <summary>Records an attempt to get the right to work. The servers' refusals count as failures until one succeeds. An outage does not.</summary>
+    public void RecordAttempt(string name, Exception? failure) => Update(name, streak => failure switch
+    {
+        null when streak is { HasOnlyRefusals: true } => null,
+        CoordinationException { Code: ErrorCode.NoAuth or ErrorCode.InvalidAcl or ErrorCode.QuotaExceeded or ErrorCode.BadArguments } =>
+            Extend(streak, name, failure) with { HasOnlyRefusals = streak?.HasOnlyRefusals ?? true },
+        _ => streak,
+    });
 
     /// <summary>Ends the streak of an elected service if one leader lasts. Dispose the result before this instance leads again.</summary>
     public IDisposable? WatchSuccessors(ILeaderLatch latch)
@@ -112,7 +124,7 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
         }
     }
 
-    private sealed record Streak(int Length, FailureEntry Latest)
+    private sealed record Streak(int Length, FailureEntry Latest, bool HasOnlyRefusals = false)
     {
         public FailureEntry? Reported => Length >= Threshold ? Latest : null;
     }

@@ -29,7 +29,8 @@ internal sealed class PersistentNode : IPersistentNode
     private bool _mayBeOwned;
     private DeletionGuard? _guard;
 
-    public PersistentNode(RecipeContext context, ZnodePath path, ReadOnlyMemory<byte> data, PersistentNodeOptions options)
+    public PersistentNode(
+        RecipeContext context, ZnodePath path, ReadOnlyMemory<byte> data, PersistentNodeOptions options, Action<Exception?>? attempted = null)
     {
         _context = context;
         Path = path;
@@ -48,7 +49,7 @@ internal sealed class PersistentNode : IPersistentNode
         _desired = Copy(data);
         Status = new(context.Logger.SubscriberThrew);
         PublishStatus(new(PersistentNodeState.Pending));
-        _loop = _isInert ? Task.CompletedTask : InBackgroundAsync(RunAsync);
+        _loop = _isInert ? Task.CompletedTask : InBackgroundAsync(() => RunAsync(attempted));
     }
 
     public ZnodePath Path { get; }
@@ -166,13 +167,14 @@ internal sealed class PersistentNode : IPersistentNode
         Status.Complete();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(Action<Exception?>? attempted)
     {
         using var loop = new BackgroundLoop(
             _context.Client,
             _context.Time,
             $"Registering {Path}",
             error => _context.Logger.RegistrationFailed(Path, BackgroundLoop.RetryDelay, error));
+        loop.Attempted = attempted;
         using IDisposable sessions = _context.Client.SessionChanges.Subscribe(OnSessionChange);
         using IDisposable znode = _context.KeepWatching(Path, _context.Client.Observe(Path), _ => Wake())
             .Subscribe(_ => Wake(), static _ => { }, Wake);

@@ -49,7 +49,12 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     public IObservable<LeadershipChange> Changes => _changes;
 
-    public FailureTracker CreateFailureTracker() => new(_context, RecipeNames.Latch, _queue.Path, ParticipantId);
+    public FailureTracker CreateFailureTracker()
+    {
+        var failures = new FailureTracker(_context, RecipeNames.Latch, _queue.Path, ParticipantId);
+        _joining.Attempted = failure => failures.RecordAttempt(FailureTracker.Term, failure);
+        return failures;
+    }
 
     public async ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default)
     {

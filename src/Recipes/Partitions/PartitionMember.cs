@@ -7,12 +7,12 @@ namespace Coordination.Recipes;
 /// <summary>
 /// The znode of one member: a marker, the digest of its set and its identity. The length never changes, so a full quota allows an update.
 /// </summary>
-internal sealed class PartitionMember(RecipeContext context, Group group, string identity) : IAsyncDisposable
+internal sealed class PartitionMember(RecipeContext context, Group group, string identity, Action<Exception?> attempted) : IAsyncDisposable
 {
     /// <summary>The digest of a member that hashes and does not publish its set, like every member before 0.8.0.</summary>
     public static readonly string Unknown = new('-', PartitionSet.DigestLength);
 
-    private IPersistentNode? _node;
+    private PersistentNode? _node;
     private string? _announced;
     private bool _isWriteDenied;
 
@@ -50,7 +50,7 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
         byte[] data = [.. Marker, .. Encoding.UTF8.GetBytes($"{digest} {identity}")];
         if (_node is null)
         {
-            _node = group.Join(Id, data);
+            _node = new PersistentNode(context, Path, data, new(), attempted);
         }
         else if (!await TrySetAsync(_node, data, cancellationToken))
         {
@@ -69,7 +69,7 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
 
     public ValueTask DisposeAsync() => _node?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private static async Task<bool> TrySetAsync(IPersistentNode node, byte[] data, CancellationToken cancellationToken)
+    private static async Task<bool> TrySetAsync(PersistentNode node, byte[] data, CancellationToken cancellationToken)
     {
         using var waits = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task set = node.SetAsync(data, waits.Token).AsTask();

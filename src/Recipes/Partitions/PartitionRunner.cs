@@ -81,6 +81,7 @@ internal sealed class PartitionRunner(
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         using BackgroundLoop loop = context.Loop($"Acquiring a partition of {path}");
+        loop.Attempted = failure => failures.RecordAttempt(guard.Name, failure);
         try
         {
             return await loop.RetryAsync(() => AcquireAsync(guard, cancellationToken), cancellationToken);

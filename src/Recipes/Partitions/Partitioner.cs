@@ -34,7 +34,8 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         await LeaveContext.Now();
         string identity = options.Identity ?? RecipeContext.DefaultIdentity;
         using var failures = new FailureTracker(context, RecipeNames.Partition, path, identity);
-        var member = new PartitionMember(context, _group, identity);
+        void RecordJoin(Exception? failure) => failures.RecordAttempt(FailureTracker.AllPartitions, failure);
+        var member = new PartitionMember(context, _group, identity, RecordJoin);
         var ownership = new PartitionOwnership(member.Id);
         var keeper = new AssignmentKeeper(context, _group, member);
         var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, keeper.OnQuotaFull, failures).RunAsync);
@@ -44,7 +45,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         try
         {
             await context.StandByUnderBuildToolAsync(cancellationToken);
-            await foreach (PartitionState state in States().ReadLatestAsync(static (_, newer) => newer, cancellationToken))
+            await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
                 keeper.Update(state);
                 workers.RunOnly(ownership.Update(state.View, state.Set));
@@ -80,7 +81,9 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         new() { Identity = options.Identity, Policy = options.Policy, MaxRestartDelay = TimeSpan.Zero };
 
     // The watch completes only when the client is disposed.
-    private IObservable<PartitionState> States() => context.KeepWatching(_group.Path, PartitionGroupView.Observe(_group))
+    private IObservable<PartitionState> States(Action<Exception?> attempted) => context
+        .KeepWatching(_group.Path, PartitionGroupView.Observe(_group), attempted)
+        .Do(_ => attempted(null))
         .Concat(Observable.Throw<PartitionGroupView>(new ObjectDisposedException(nameof(ICoordinationClient))))
         .CombineLatest(new PartitionSource(context, path, source).Sets, static (view, set) => new PartitionState(view, set));
 }

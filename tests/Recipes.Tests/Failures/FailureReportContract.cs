@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -44,6 +45,34 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
         await RecipeFixture.UntilChildrenAsync(_two, Directory, 0);
         Assert.Equal(HealthStatus.Healthy, (await instance.CheckAsync()).Status);
         Assert.Equal(-11, failing.GetMeasurementSnapshot().Sum(static change => change.Value));
+    }
+
+    [Theory]
+    [InlineData("/work", Permissions.Read)]
+    [InlineData("/work/members", Permissions.Create)]
+    [InlineData("/work/partitions", Permissions.Read)]
+    [InlineData("/leader", Permissions.Read)]
+    public async Task Work_that_an_ACL_keeps_from_starting_is_reported_until_it_starts(string path, Permissions granted)
+    {
+        await _two.CreateAsync(path, options: new() { PersistentParents = true });
+        await _two.SetAclAsync(path, [new Acl(granted | Permissions.Admin, "world", "anyone")]);
+        using var stop = new CancellationTokenSource();
+        Task running = new Partitioner(Context, "/work", ["a"], new LockOptions())
+            .RunAsync(static (_, token) => Task.Delay(Timeout.Infinite, token), stop.Token);
+        await using var latch = new LeaderLatch(Context, "/leader", new ElectedServiceOptions());
+        using FailureTracker failures = latch.CreateFailureTracker();
+        await using IAsyncEnumerator<LeaderTerm> terms = latch.TermsAsync(stop.Token).GetAsyncEnumerator(stop.Token);
+        Task<bool> leads = terms.MoveNextAsync().AsTask();
+
+        await _time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => CountReports() == 1, "the refusals are reported");
+        await _two.SetAclAsync(path, Acl.Open);
+        await _time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => CountReports() == 0 && leads.IsCompleted, "the report is cleared");
+
+        Assert.True(await leads);
+        await stop.CancelAsync();
+        await running.WaitAsync(Hang.Limit);
+
+        int CountReports() => ClientState.Of(_one).FailureTrackers.Keys.Count(static tracker => tracker.Describe() is not null);
     }
 
     [Fact]
