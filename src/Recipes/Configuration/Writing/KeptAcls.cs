@@ -45,7 +45,7 @@ internal sealed class KeptAcls(AclTree tree, StoredConfiguration stored, List<st
             if (step.Type == OpCode.Create && await FindAsync(KeyOf(step.Path), cancellationToken) is { } used)
             {
                 obsolete.Add(PathOf(KeyOf(step.Path)));
-                await WarnOfAddedReadersAsync(step.Path, used, cancellationToken);
+                await WarnOfAddedReadersAsync(step.Path, await tree.GetStoredAsync(step.Path, cancellationToken) ?? used, cancellationToken);
             }
             else if (step.Type == OpCode.Delete && await GetAclToKeepAsync(step.Path, cancellationToken) is { } acl)
             {
