@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -41,7 +42,8 @@ internal static class ZnodeOptions
     /// <summary>Reports the znodes that the client was not permitted to read, and returns the command's exit code.</summary>
     public static int ReportUnreadable(IEnumerable<WalkedZnode> znodes)
     {
-        string[] paths = [.. znodes.Where(static znode => !znode.IsReadable).Select(static znode => znode.Path.Value)];
+        // A kept ACL has no value, so the result is complete without it.
+        string[] paths = [.. from znode in znodes where !znode.IsReadable && !KeptAclPaths.Contains(znode.Path) select znode.Path.Value];
         return paths.Length == 0
             ? ExitCodes.Success
             : throw new CliException(

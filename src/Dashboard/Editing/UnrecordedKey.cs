@@ -15,9 +15,12 @@ internal static class UnrecordedKey
         var tree = new AclTree(client);
         for (; path != root && path.IsAtOrBelow(root) && await tree.GetStoredAsync(path, cancellationToken) is null; path = path.Parent)
         {
-            ZnodePath kept = KeptAclPaths.Of(root, path.Value[root.Value.Length..].TrimStart('/').Replace('/', ':'));
-            if (await tree.GetStoredAsync(kept, cancellationToken) is not null)
-                throw Refusal(kept);
+            string name = KeptAclPaths.NameOf(path.Value[root.Value.Length..].TrimStart('/').Replace('/', ':'));
+            foreach (ZnodePath directory in KeptAclPaths.DirectoriesOf(root))
+            {
+                if (await tree.GetStoredAsync(directory / name, cancellationToken) is not null)
+                    throw Refusal(directory / name);
+            }
         }
 
         if (await tree.GetStoredAsync(path, cancellationToken) is not { } acl || AclTree.IsOpen(acl))

@@ -51,7 +51,7 @@ public sealed class InheritedAclTests : IAsyncDisposable
     {
         await StartAsync();
         await SucceedAsync($"acl set /orders {Ann} {Guest}", $"config set Db:Password hunter2 {Config}", $"acl set /orders/config/Db {Ann}");
-        await SucceedAsync($"config rm Db --yes {Config}", "rm /orders/config/:config-history/acls/key-DB", $"config set Db:Host db {Config}");
+        await SucceedAsync($"config rm Db --yes {Config}", "rm /orders/:config-history/acls-config/key-DB", $"config set Db:Host db {Config}");
 
         Assert.Contains("admits readers", (await RunAsync($"config rollback 1 {Config}")).Error, StringComparison.Ordinal);
 

@@ -39,6 +39,9 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         ($$"""{{Tenant}}; protect Tenants/0/Key; {{Tenant}}; import {"Tenants":[{"Key":"hunter2"},{"Key":"new"}]}""", null),
     ];
 
+    /// <summary>The directory of the kept ACLs, if the root has its own ACL.</summary>
+    private string KeptAcls => inherits ? "/config/:config-history/acls" : "/:config-history/acls-config";
+
     public static TheoryData<WriterKind> Writers => [.. Enum.GetValues<WriterKind>()];
 
     public static TheoryData<WriterKind, string, string?> Cases =>
@@ -79,6 +82,7 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
             await PlayAsync(root, $"set Secrets:c/d hunter5; {Insertion}; rm Secrets:Db");
 
             Assert.Null(await root.Ann.ExistsAsync("/config/:config-history/acls"));
+            Assert.Null(await root.Ann.ExistsAsync("/:config-history/acls-config"));
             Assert.Equal(acl == Acl.Open, (await root.FindLeaksAsync()).Count > 0);
         }
     }
@@ -104,8 +108,8 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
     {
         await using ProtectedRoot root = await CreateAsync(writer, Shared);
         await PlayAsync(root, Section);
-        await root.Ann.CreateOrSetAsync("/config/:config-history/acls", "");
-        await root.Ann.SetAclAsync("/config/:config-history/acls", Acl.ReadOnly);
+        await root.Ann.CreateOrSetAsync(KeptAcls, "");
+        await root.Ann.SetAclAsync(KeptAcls, Acl.ReadOnly);
 
         AssertWarns("ACL of /config/Secrets could not be kept", await root.RunAsync("rm Secrets:Db"));
 
@@ -142,6 +146,37 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         Assert.Equal(!inherits, result.Error.Contains("can read 'Secrets:Db:User'", StringComparison.Ordinal));
         Assert.Equal(!inherits && !isRootOpen, (await root.RunAsync("set Secrets:Db:Password hunter1")).IsRefused);
         Assert.Empty(await root.FindLeaksAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_outsider_can_list_and_export_the_tree_after_the_secrets_are_gone(bool isRootOpen)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, isRootOpen ? Acl.Open : Shared);
+        await PlayAsync(root, $"{Section}; rm Secrets");
+        await root.Writer.PurgeHistoryAsync();
+        await using var outsider = new TestTool();
+        outsider.Variables["COORDINATION_SERVER"] = root.Tool.Variables["COORDINATION_SERVER"];
+
+        await outsider.SucceedAsync("ls", "--recursive", "/");
+        await outsider.SucceedAsync("tree", "/");
+        await outsider.SucceedAsync("find", "/");
+        Assert.Contains("removed configuration key", (await outsider.SucceedAsync("export", "/")).Error, StringComparison.Ordinal);
+        Assert.Contains("key-SECRETS", (await root.Tool.SucceedAsync("export", "/")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"Db":{"Host":"a","Password":"hunter1"}}""", "'Db:Password' has the value")]
+    [InlineData("""{"Store":{"Host":"a","Key":"hunter1"}}""", "'Store:Key' has the value")]
+    [InlineData("""{"Db":{"Server":"a","Key":"hunter1"}}""", "^$")]
+    [InlineData("""{"Db":{"Host":"a","Port":"1"}}""", "^$")]
+    public async Task Renaming_a_protected_key_warns(string json, string warning)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Shared);
+        await PlayAsync(root, "set Db:Host a; set Db:Key hunter1; protect Db/Key");
+
+        Assert.Matches(warning, (await root.RunAsync($"import {json} --prune")).Message);
     }
 
     [Fact]

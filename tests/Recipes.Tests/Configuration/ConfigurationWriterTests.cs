@@ -110,7 +110,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
         await Writer.SetAclAsync("/config", acl);
         await Writer.SetAclAsync("/config/Db/Password", acl);
         await writer.RemoveAsync("Db:Password");
-        await Writer.DeleteAsync(KeptAclPaths.Of("/config", "Db:Password"));
+        await Writer.DeleteAsync("/:config-history/acls-config/key-DB%3APASSWORD");
         await writer.SetAsync("Db:Password", "");
         await writer.RemoveAsync("Db:Password");
 
@@ -133,7 +133,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
         if (!isOpen)
             await Writer.SetAclAsync("/config/Db", [.. secret, new(Permissions.Read, "ip", "127.0.0.2")]);
         await writer.RemoveAsync("Db:Password");
-        await Writer.DeleteAsync(KeptAclPaths.Of("/config", "Db:Password"));
+        await Writer.DeleteAsync("/:config-history/acls-config/key-DB%3APASSWORD");
         await writer.SetAsync("Db:Password", "none");
 
         ConfigurationPlan plan = await writer.PlanRollbackAsync(2);

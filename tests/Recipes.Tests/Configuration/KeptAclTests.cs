@@ -39,6 +39,59 @@ public sealed class KeptAclTests : HostFixture
         Assert.Equal(Secret, (await Writer.GetAclAsync("/shop/Password")).Entries);
     }
 
+    [Fact]
+    public async Task A_kept_ACL_adds_nothing_to_its_root_so_an_outer_root_can_remove_that()
+    {
+        var nested = new ConfigurationWriter(Writer, "/config/orders");
+        await nested.SetAsync("Password", "1");
+        await Writer.SetAclAsync("/config/orders/Password", Secret);
+        await nested.RemoveAsync("Password");
+        await nested.SetAsync("Vat", "19");
+
+        Assert.Equal(["Vat"], (await Writer.GetChildrenAsync("/config/orders")).Names);
+        await new ConfigurationWriter(Writer, "/config").RemoveAsync("orders");
+        Assert.Null(await Writer.ExistsAsync("/config/orders"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_ACL_that_another_client_left_beside_a_protected_root_adds_no_permission(bool copiesRootAcl)
+    {
+        const string Directory = "/:config-history/acls-config";
+        await Writer.CreateAsync("/config", options: new() { Acl = Secret });
+        await Writer.CreateAsync(
+            $"{Directory}/key-PASSWORD", options: new() { CreateParents = true, Acl = [.. Secret, new(Permissions.Write, "world", "anyone")] });
+        if (copiesRootAcl)
+            await Writer.SetAclAsync(Directory, Secret);
+
+        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(
+            () => new ConfigurationWriter(Writer, "/config").SetAsync("Password", "1"));
+
+        Assert.Equal((ErrorCode.InvalidAcl, null), (refusal.Code, await Writer.ExistsAsync("/config/Password")));
+    }
+
+    [Fact]
+    public async Task A_key_returns_with_its_own_writer_until_the_ACL_of_the_root_changes()
+    {
+        Acl[] own = [.. Secret, new(Permissions.Write, "ip", "192.0.2.1")];
+        await Writer.CreateAsync("/config", options: new() { Acl = [.. Secret, .. Acl.ReadOnly] });
+        await Writer.CreateAsync("/config/Own", "1"u8.ToArray(), new() { Acl = own });
+        await Writer.CreateAsync("/config/Narrow", "1"u8.ToArray(), new() { Acl = Secret });
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.RemoveAsync("Own");
+        Assert.Empty((await writer.SetAsync("Own", "2")).Warnings);
+        Assert.Equal(own, (await Writer.GetAclAsync("/config/Own")).Entries);
+
+        await writer.RemoveAsync("Own");
+        await writer.RemoveAsync("Narrow");
+        await Writer.SetAclAsync("/config", [.. Secret, new(Permissions.Read, "ip", "192.0.2.2")]);
+
+        Assert.Equal(ErrorCode.InvalidAcl, (await Assert.ThrowsAsync<CoordinationException>(() => writer.SetAsync("Own", "3"))).Code);
+        await writer.SetAsync("Narrow", "3");
+        Assert.Equal(Secret, (await Writer.GetAclAsync("/config/Narrow")).Entries);
+    }
+
     [Theory]
     [InlineData(FrameDirection.ToServer)]
     [InlineData(FrameDirection.ToClient)]

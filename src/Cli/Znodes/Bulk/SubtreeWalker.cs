@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -21,6 +22,9 @@ internal sealed record WalkOptions
 
     /// <summary>Whether a znode without read permission is returned as unreadable instead of failing the walk.</summary>
     public bool AllowUnreadable { get; init; }
+
+    /// <summary>Applies <see cref="AllowUnreadable"/> only to the empty znodes that keep the ACLs of removed configuration keys.</summary>
+    public bool AllowKeptAcls { get; init; }
 
     /// <summary>Chooses the znodes to leave out, with their descendants.</summary>
     public Func<ZnodePath, bool>? Skip { get; init; }
@@ -131,7 +135,7 @@ internal static class SubtreeWalker
         {
             return (null, []);
         }
-        catch (AccessDeniedException) when (options.AllowUnreadable)
+        catch (AccessDeniedException) when (options.AllowUnreadable || (options.AllowKeptAcls && depth > 0 && KeptAclPaths.Contains(path)))
         {
             return (new(path, depth, default, default, []) { IsReadable = false }, []);
         }

@@ -36,7 +36,9 @@ internal sealed class ExportCommand : CliCommand
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         ConnectionContext settings = await call.Connection.GetSettingsAsync(cancellationToken);
         var options = new WalkOptions { ReadData = true, ReadAcl = true, Skip = settings.IsSystemPath(root) ? null : settings.IsSystemPath };
-        List<WalkedZnode> all = await SubtreeWalker.ReadAllAsync(client, root, options, call.Output, cancellationToken);
+        List<WalkedZnode> all = await SubtreeWalker.ReadAllAsync(client, root, options with { AllowKeptAcls = true }, call.Output, cancellationToken);
+        if (all.RemoveAll(static znode => !znode.IsReadable) > 0)
+            call.Output.Note("Left out the ACLs of removed configuration keys that you may not read.");
         int ephemeral = all.RemoveAll(static znode => znode.IsEphemeral);
         if (ephemeral > 0)
             call.Output.Note($"Left out {Formats.Count(ephemeral, "ephemeral znode")}.");

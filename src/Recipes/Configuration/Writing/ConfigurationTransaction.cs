@@ -14,7 +14,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     /// <summary>The warnings for the commit's result, from which the tool, the dashboard and the application's log take them.</summary>
     private readonly List<string> _warnings = [];
 
-    private KeptAcls Kept => field ??= new(tree, plan.Before, _warnings);
+    private KeptAcls Kept => field ??= new(client, tree, plan.Before, _warnings);
 
     private AclLookup Acls => field ??= new(tree, Kept, plan);
 
@@ -61,7 +61,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         if (plan.Before.Source.Layout != ConfigurationLayout.JsonDocument)
         {
             _warnings.AddRange(await new SectionProtection(tree, Kept, plan).CheckAsync(cancellationToken));
-            await ListShift.CheckAsync(tree, plan, cancellationToken);
+            _warnings.AddRange(await MovedValues.CheckAsync(tree, plan, cancellationToken));
             await Kept.PrepareAsync(plan, cancellationToken);
         }
 

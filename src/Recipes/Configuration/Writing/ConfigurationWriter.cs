@@ -347,7 +347,8 @@ public sealed class ConfigurationWriter : IConfigurationWriter
 
                 StoredConfiguration stored = await new ConfigurationWriter(client, source).ReadAsync(cancellationToken);
                 var tree = new AclTree(client);
-                warnings.AddRange(await new SectionProtection(tree, new(tree, stored, warnings), new(stored)).ListAsync(path, cancellationToken));
+                var kept = new KeptAcls(client, tree, stored, warnings);
+                warnings.AddRange(await new SectionProtection(tree, kept, new(stored)).ListAsync(path, cancellationToken));
             }
             catch (Exception e) when (e is CoordinationException or InvalidDataException or TimeoutException)
             {

@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Keeps the ACL of a protected znode that a change deletes, until a change creates that key or section again.</summary>
-internal sealed class KeptAcls(AclTree tree, StoredConfiguration stored, List<string> warnings)
+internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredConfiguration stored, List<string> warnings)
 {
-    private readonly ZnodePath _directory = KeptAclPaths.DirectoryOf(stored.Root);
+    private readonly ZnodePath[] _directories = KeptAclPaths.DirectoriesOf(stored.Root);
     private readonly List<TransactionStep> _steps = [];
     private readonly List<ZnodePath> _kept = [];
 
@@ -16,54 +16,55 @@ internal sealed class KeptAcls(AclTree tree, StoredConfiguration stored, List<st
     /// <summary>Returns the key of a znode, or the name of <c>:extra-keys</c>, which can be protected too.</summary>
     public string KeyOf(ZnodePath path) => stored.Snapshot.GetKey(path) ?? path.Name;
 
-    public ZnodePath PathOf(string key) => KeptAclPaths.Of(stored.Root, key);
-
     /// <summary>Reads in batches what <see cref="FindAsync"/> needs.</summary>
     public async Task LoadAsync(IEnumerable<string> keys, CancellationToken cancellationToken)
     {
-        if (await ExistsAsync(_directory, cancellationToken))
-            await tree.LoadAsync(keys.Select(PathOf), cancellationToken);
+        foreach (ZnodePath directory in _directories)
+        {
+            if (await ExistsAsync(directory, cancellationToken))
+                await tree.LoadAsync(keys.Select(key => directory / KeptAclPaths.NameOf(key)), cancellationToken);
+        }
     }
 
-    /// <returns>Null if no ACL is kept for the key.</returns>
-    public async Task<IReadOnlyList<Acl>?> FindAsync(string key, CancellationToken cancellationToken)
+    /// <returns>The ACL and the znode that keeps it, or null if none is kept for the key.</returns>
+    public async Task<EffectiveAcl?> FindAsync(string key, CancellationToken cancellationToken)
     {
-        IReadOnlyList<Acl>? acl = await ExistsAsync(_directory, cancellationToken) ? await tree.GetStoredAsync(PathOf(key), cancellationToken) : null;
-        return acl is not [] ? acl : throw new CoordinationException(
+        EffectiveAcl? kept = (await FindAllAsync(key, cancellationToken)).FirstOrDefault();
+        return kept is not { IsUnreadable: true } ? kept : throw new CoordinationException(
             ErrorCode.NoAuth,
-            $"You have no permission to use '{InstanceReport.Clean(key)}', whose ACL is kept in {PathOf(key)}. Nothing was changed.",
-            PathOf(key));
+            $"You have no permission to use '{InstanceReport.Clean(key)}', whose ACL is kept in {kept.Owner}. Nothing was changed.",
+            kept.Owner);
     }
 
     /// <summary>Fills <see cref="Steps"/>. The tree must have the ACLs of the znodes that the plan creates.</summary>
     public async Task PrepareAsync(ConfigurationPlan plan, CancellationToken cancellationToken)
     {
-        HashSet<ZnodePath> obsolete = [];
-        Dictionary<ZnodePath, IReadOnlyList<Acl>> added = [];
+        List<string> returned = [];
+        Dictionary<string, IReadOnlyList<Acl>> added = new(StringComparer.OrdinalIgnoreCase);
         foreach (TransactionStep step in plan.Steps.Where(step => step.Path != stored.Root))
         {
             if (step.Type == OpCode.Create && await FindAsync(KeyOf(step.Path), cancellationToken) is { } used)
             {
-                obsolete.Add(PathOf(KeyOf(step.Path)));
-                await WarnOfAddedReadersAsync(step.Path, await tree.GetStoredAsync(step.Path, cancellationToken) ?? used, cancellationToken);
+                returned.Add(KeyOf(step.Path));
+                await CheckAddedPermissionsAsync(step.Path, used, cancellationToken);
             }
             else if (step.Type == OpCode.Delete && await GetAclToKeepAsync(step.Path, cancellationToken) is { } acl)
             {
-                added[PathOf(KeyOf(step.Path))] = acl;
+                added[KeyOf(step.Path)] = acl;
                 _kept.Add(step.Path);
             }
         }
 
-        await tree.LoadAsync(added.Keys, cancellationToken);
-        foreach (ZnodePath path in obsolete.Union(added.Keys))
-        {
-            if (await ExistsAsync(path, cancellationToken))
-                _steps.Add(new(OpCode.Delete, path, Version: -1));
-        }
+        await LoadAsync(added.Keys, cancellationToken);
+        foreach (string key in returned.Union(added.Keys, StringComparer.OrdinalIgnoreCase))
+            _steps.AddRange(from old in await FindAllAsync(key, cancellationToken) select new TransactionStep(OpCode.Delete, old.Owner, Version: -1));
+        if (added.Count == 0)
+            return;
 
-        _steps.AddRange(added.Select(static pair => new TransactionStep(OpCode.Create, pair.Key, Acl: pair.Value)));
-        if (added.Count > 0 && !await ExistsAsync(_directory, cancellationToken))
-            await AddDirectoryAsync(cancellationToken);
+        ZnodePath directory = await ChooseDirectoryAsync(cancellationToken);
+        _steps.AddRange(added.Select(pair => new TransactionStep(OpCode.Create, directory / KeptAclPaths.NameOf(pair.Key), Acl: pair.Value)));
+        if (!await ExistsAsync(directory, cancellationToken))
+            await AddDirectoryAsync(directory, cancellationToken);
     }
 
     /// <summary>Lets the change proceed without <see cref="Steps"/>, because it must always be possible to remove a secret.</summary>
@@ -72,6 +73,22 @@ internal sealed class KeptAcls(AclTree tree, StoredConfiguration stored, List<st
         if (_kept.Count > 0)
             WarnOfLoss(_kept.Count == 1 ? _kept[0].Value : Invariant($"{_kept[0]} and {_kept.Count - 1} more"), reason);
         _steps.Clear();
+    }
+
+    private static bool Grants(IReadOnlyList<Acl> acl, Acl wanted) => acl.Any(entry =>
+        entry.Permissions.HasFlag(wanted.Permissions) && (entry.Scheme == "world" || (entry.Scheme, entry.Id) == (wanted.Scheme, wanted.Id)));
+
+    private async Task<List<EffectiveAcl>> FindAllAsync(string key, CancellationToken cancellationToken)
+    {
+        List<EffectiveAcl> found = [];
+        foreach (ZnodePath directory in _directories)
+        {
+            ZnodePath path = directory / KeptAclPaths.NameOf(key);
+            if (await ExistsAsync(directory, cancellationToken) && await tree.GetStoredAsync(path, cancellationToken) is { } acl)
+                found.Add(new(path, acl));
+        }
+
+        return found;
     }
 
     private void WarnOfLoss(string znodes, string reason) => warnings.Add(
@@ -94,21 +111,52 @@ internal sealed class KeptAcls(AclTree tree, StoredConfiguration stored, List<st
         return null;
     }
 
-    /// <summary>Without inherited ACLs, the history area of a chroot can be open, so another client may have planted the znode.</summary>
-    private async Task WarnOfAddedReadersAsync(ZnodePath path, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
+    private async Task CheckAddedPermissionsAsync(ZnodePath path, EffectiveAcl kept, CancellationToken cancellationToken)
     {
+        IReadOnlyList<Acl> acl = await tree.GetStoredAsync(path, cancellationToken) ?? kept.Entries;
+        IReadOnlyList<Acl> section = (await tree.GetEffectiveAsync(path.Parent, cancellationToken)).Entries;
+        if (!acl.All(entry => Grants(section, entry)) && !await IsGuardedLikeRootAsync(kept.Owner.Parent, cancellationToken))
+        {
+            throw new CoordinationException(
+                ErrorCode.InvalidAcl,
+                $"The ACL that was kept for {path} grants more than its parent's, and was not stored under the current ACL of {stored.Root}. "
+                + $"Nothing was changed. Correct the ACL of {kept.Owner}, or create {path} with the ACL that it should have.",
+                kept.Owner);
+        }
+
         IReadOnlyList<Acl> parent = await tree.GetStoredAsync(path.Parent, cancellationToken) ?? Acl.Open;
         if (AclLookup.Exposes(acl, parent) && !await tree.ServersInheritAsync(cancellationToken))
             warnings.Add($"The ACL that was kept for {path} admits readers that its parent does not. Check that znode's ACL.");
     }
 
-    private async Task AddDirectoryAsync(CancellationToken cancellationToken)
+    /// <summary>Beside a protected root, any client may be able to create the directory, and a recursive change of the root misses it.</summary>
+    private async Task<bool> IsGuardedLikeRootAsync(ZnodePath directory, CancellationToken cancellationToken)
+    {
+        if (directory.IsAtOrBelow(stored.Root) || await tree.GetStoredAsync(stored.Root, cancellationToken) is not { } root || AclTree.IsOpen(root))
+            return true;
+
+        ZnodeAcl guard = await client.GetAclAsync(directory, cancellationToken);
+        return guard.Stat.Aversion == 0 && !AclTree.IsMasked(root) && guard.Entries.ToHashSet().SetEquals(HistoryPlacement.ForRevisions(root));
+    }
+
+    /// <summary>Follows the history, so that a root without reserved znodes gets none. Other libraries would read them as keys.</summary>
+    private async Task<ZnodePath> ChooseDirectoryAsync(CancellationToken cancellationToken)
+    {
+        bool isInside = stored.Head.Path.IsAtOrBelow(stored.Root)
+            || (await new HistoryPlacement(tree, stored.Root).ChooseAsync(cancellationToken)).IsAtOrBelow(stored.Root);
+        return isInside ? _directories[0] : _directories[^1];
+    }
+
+    private async Task AddDirectoryAsync(ZnodePath directory, CancellationToken cancellationToken)
     {
         IReadOnlyList<Acl> root = await tree.GetStoredAsync(stored.Root, cancellationToken) ?? Acl.Open;
         IReadOnlyList<Acl> acl = AclTree.IsOpen(root) || await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : HistoryPlacement.ForRevisions(root);
-        _steps.Insert(0, new(OpCode.Create, _directory, Acl: acl));
-        if (!await ExistsAsync(_directory.Parent, cancellationToken))
-            _steps.Insert(0, new(OpCode.Create, _directory.Parent, Acl: acl));
+        _steps.Insert(0, new(OpCode.Create, directory, Acl: acl));
+
+        // The area beside a root also holds the histories of its siblings, so it must not get the root's ACL.
+        bool isShared = !directory.IsAtOrBelow(stored.Root) && !AclTree.IsOpen(acl);
+        if (!await ExistsAsync(directory.Parent, cancellationToken))
+            _steps.Insert(0, new(OpCode.Create, directory.Parent, Acl: isShared ? null : acl));
         if (AclTree.IsMasked(acl))
             Abandon($"You need the admin permission to copy the digest ACL of {stored.Root}.");
     }

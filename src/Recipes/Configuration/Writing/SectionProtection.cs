@@ -122,8 +122,8 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
         {
             if (_znodes.Contains(section))
                 znodes.AddRange(_znodes[section]);
-            else if (await kept.FindAsync(section, cancellationToken) is not null)
-                znodes.Add(kept.PathOf(section));
+            else if (await kept.FindAsync(section, cancellationToken) is { } acl)
+                znodes.Add(acl.Owner);
         }
 
         return znodes;

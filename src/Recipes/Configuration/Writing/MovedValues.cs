@@ -1,45 +1,63 @@
 using Coordination.Client;
 using Coordination.Protocol;
-using Microsoft.Extensions.Configuration;
 using Coordination.Recipes.Inspection;
+using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
-/// <summary>Refuses a change that moves a value to a list element with more readers. An ACL stays with the index, not with the value.</summary>
-internal static class ListShift
+/// <summary>Finds the values that a change moves to a key with more readers. An ACL stays with the key, not with the value.</summary>
+internal static class MovedValues
 {
+    private const int MaxWarnings = 10;
+
+    /// <summary>Throws if such a value shifts within its list.</summary>
     /// <param name="tree">The ACLs, including those of the znodes that the plan creates.</param>
-    public static async Task CheckAsync(AclTree tree, ConfigurationPlan plan, CancellationToken cancellationToken)
+    /// <returns>Warnings about renamed keys. They are not refused, because the values of unrelated keys are often equal.</returns>
+    public static async Task<IEnumerable<string>> CheckAsync(AclTree tree, ConfigurationPlan plan, CancellationToken cancellationToken)
     {
-        // One origin for each ACL is enough, which keeps the check linear for a long list of equal values.
-        Dictionary<(string Shape, string? Value), Dictionary<string, ZnodePath>> origins = [];
+        List<Origin> origins = [];
         foreach (ConfigurationKeyChange change in plan.Changes.Where(static change => IsRecognizable(change.OldValue)))
         {
             ZnodePath from = plan.Before.Snapshot.GetPaths(change.Key)[^1];
-            EffectiveAcl acl = await tree.GetEffectiveAsync(from, cancellationToken);
-            if (acl.IsPublic)
-                continue;
-
-            (string, string?) value = (ShapeOf(change.Key), change.OldValue);
-            origins.TryAdd(value, new(StringComparer.Ordinal));
-            origins[value].TryAdd($"{acl.Owner == from} {string.Join('\n', acl.Readers)}", from);
+            if (await tree.GetEffectiveAsync(from, cancellationToken) is { IsPublic: false } acl)
+                origins.Add(new(change, from, $"{acl.Owner == from} {string.Join('\n', acl.Readers)}"));
         }
 
+        if (origins.Count == 0)
+            return [];
+        if (await FindAsync(tree, plan, origins, ShapeOf, cancellationToken) is [var shift, ..])
+            throw Refusal(shift.From, plan.After.GetPaths(shift.To.Key)[^1]);
+        await CheckReplacedAsync(tree, plan, cancellationToken);
+
+        List<Origin> removed = origins.FindAll(static origin => string.IsNullOrEmpty(origin.Change.NewValue));
+        List<Move> moves = await FindAsync(tree, plan, removed, static _ => "", cancellationToken);
+        return moves.Where(static move => string.IsNullOrEmpty(move.To.OldValue)).Take(MaxWarnings).Select(static move =>
+            $"'{InstanceReport.Clean(move.To.Key)}' has the value that is removed from {move.From}, but has more readers. "
+            + "If it is a secret, give the new key that ACL, and replace the value if it is already stored.");
+    }
+
+    /// <summary>Finds the keys that get the value of an origin with the same shape and fewer readers.</summary>
+    private static async Task<List<Move>> FindAsync(
+        AclTree tree, ConfigurationPlan plan, List<Origin> origins, Func<string, string> shapeOf, CancellationToken cancellationToken)
+    {
+        // One origin for each ACL is enough, which keeps the check linear for a long list of equal values.
+        ILookup<(string Shape, string? Value), Origin> candidates = origins
+            .DistinctBy(origin => (shapeOf(origin.Change.Key), origin.Change.OldValue, origin.Protection))
+            .ToLookup(origin => (shapeOf(origin.Change.Key), origin.Change.OldValue));
+        List<Move> moves = [];
         foreach (ConfigurationKeyChange change in plan.Changes)
         {
-            if (!origins.TryGetValue((ShapeOf(change.Key), change.NewValue), out Dictionary<string, ZnodePath>? candidates))
-                continue;
-
-            ZnodePath to = plan.After.GetPaths(change.Key)[^1];
-            foreach (ZnodePath from in candidates.Values)
+            foreach (Origin origin in candidates[(shapeOf(change.Key), change.NewValue)])
             {
-                if (await AclLookup.ExposesAsync(tree, to, from, cancellationToken))
-                    throw Refusal(from, to);
+                if (!await AclLookup.ExposesAsync(tree, plan.After.GetPaths(change.Key)[^1], origin.Path, cancellationToken))
+                    continue;
+
+                moves.Add(new(origin.Path, change));
+                break;
             }
         }
 
-        if (origins.Count > 0)
-            await CheckReplacedAsync(tree, plan, cancellationToken);
+        return moves;
     }
 
     /// <summary>Checks the values that are replaced while their element moves, as when one import adds a tenant and rotates another's key.</summary>
@@ -104,4 +122,9 @@ internal static class ListShift
         $"The value of {from} would move to another element of its list, {to}, which has more readers. Nothing was changed. "
         + "Keep the element at its index, or give the whole list its ACL. If the values are only equal by coincidence, set the keys one at a time.",
         to);
+
+    /// <param name="Protection">A text that is equal for znodes with the same readers.</param>
+    private sealed record Origin(ConfigurationKeyChange Change, ZnodePath Path, string Protection);
+
+    private sealed record Move(ZnodePath From, ConfigurationKeyChange To);
 }
