@@ -45,8 +45,8 @@ internal sealed class Group : IGroup
         where T : class => SnapshotBuilder<T>.Observe(() => _context.Client.ObserveTree(Path, CacheViews.OptionsOf(CacheScope.Children)), create);
 
     // Creating a nested group a/b adds an empty persistent child b to group a, and that child is not a member. Having children would be a
-    // more direct sign of a nested group, but the watch does not keep Stat.NumChildren up to date. A partitioner's nested group has data.
-    public static bool IsMember(Znode znode) => znode.Stat.EphemeralOwner != 0 || (!znode.Data.IsEmpty && !PartitionGroupView.IsAssignment(znode));
+    // more direct sign of a nested group, but the watch does not keep Stat.NumChildren up to date.
+    public static bool IsMember(Znode znode) => znode.Stat.EphemeralOwner != 0 || !znode.Data.IsEmpty;
 
     private static GroupMember ToMember(Znode znode) => new(znode.Path.Name, znode.Data, znode.Stat.Czxid);
 

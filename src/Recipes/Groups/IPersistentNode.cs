@@ -88,4 +88,7 @@ public sealed record PersistentNodeOptions
     /// handle is disposed.
     /// </remarks>
     public bool TakesOver { get; init; }
+
+    /// <summary>Whether an update without permission to write deletes the ephemeral znode and creates it again, in one transaction.</summary>
+    internal bool ReplacesIfDenied { get; init; }
 }

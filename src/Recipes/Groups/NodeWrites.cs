@@ -20,6 +20,8 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     private byte[]? _written;
     private bool _lacksReply;
 
+    public bool HasReplaced { get; private set; }
+
     /// <summary>Resets the count of lost replies. Call it when the znode has reached the desired state.</summary>
     public void Settled() => _lacksReply = false;
 
@@ -62,13 +64,28 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     {
         try
         {
-            await context.Client.SetAsync(path, data, expectedVersion: null, cancellationToken);
+            await SetAsync(data, cancellationToken);
             _written = data;
             return true;
         }
         catch (Exception e) when (e is ZnodeNotFoundException || (e is OutcomeUnknownException && IsFirstLoss()))
         {
             return false;
+        }
+    }
+
+    private async Task SetAsync(byte[] data, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await context.Client.SetAsync(path, data, expectedVersion: null, cancellationToken);
+        }
+        catch (AccessDeniedException) when (options.ReplacesIfDenied)
+        {
+            HasReplaced = true;
+            IZnodeTransaction replacement = context.Client.BeginTransaction().Delete(path).Create(path, data, new() { Kind = _create.Kind });
+            if (!(await replacement.CommitAsync(cancellationToken)).Committed)
+                throw;
         }
     }
 

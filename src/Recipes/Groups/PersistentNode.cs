@@ -54,6 +54,8 @@ internal sealed class PersistentNode : IPersistentNode
 
     public ZnodePath Path { get; }
 
+    public bool WasReplaced => _writes.HasReplaced;
+
     public LatestValue<PersistentNodeStatus> Status { get; }
 
     IObservable<PersistentNodeStatus> IPersistentNode.Status => Status;

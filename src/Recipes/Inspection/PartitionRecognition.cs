@@ -18,7 +18,7 @@ internal sealed class PartitionRecognition(ZnodePath path)
     public static bool MayBeMember(Znode znode) => (znode.Stat.EphemeralOwner != 0 || znode.Stat == default)
         && Guid.TryParseExact(znode.Path.Name, "D", out _) && znode.Path.Parent.Name == PartitionGroupView.GroupName;
 
-    public static bool MayBeAssignment(Znode znode) => znode.Path.Name == PartitionGroupView.GroupName
+    public static bool MayBeAssignment(Znode znode) => PartitionAssignment.MayBeAt(znode.Path)
         && (znode.Stat is { Cversion: not 0, DataLength: > 0 } || znode.Stat == default) && znode.Data.Span is [] or [0x1f, 0x8b, ..];
 
     public static List<PartitionerDescription> Describe(Znode[] znodes, IEnumerable<LockDescription> locks, IEnumerable<FailureReport> reports)
@@ -26,8 +26,8 @@ internal sealed class PartitionRecognition(ZnodePath path)
         Dictionary<ZnodePath, PartitionRecognition> found = [];
         foreach (Znode member in znodes.Where(MayBeMember))
             At(member.Path.Parent.Parent)._members[member.Path.Name] = member;
-        foreach (Znode group in znodes.Where(MayBeAssignment))
-            At(group.Path.Parent)._assignment = PartitionAssignment.Read(group.Data) ?? PartitionAssignment.None;
+        foreach (Znode stored in znodes.Where(MayBeAssignment))
+            At(stored.Path.Parent.Parent)._assignment = PartitionAssignment.Read(stored.Data) ?? PartitionAssignment.None;
         if (found.Count == 0)
             return [];
 

@@ -11,14 +11,14 @@ internal sealed record PartitionState(PartitionGroupView View, PartitionSet Set)
 /// Publishes a member's set, and corrects the stored assignment when it is outdated. Every member does this, so a crashed one blocks nothing.
 /// A member whose write is refused makes the group hash.
 /// </summary>
-internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member)
+internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member, AssignmentReference reference)
 {
     public static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
-    private readonly AssignmentStore _store = new(context.Client, group);
+    private readonly AssignmentStore _store = new(context.Client, group, reference);
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
@@ -69,7 +69,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         if (_refusedAt is null && view.Assignment is { Shares.Length: > 0 } stored)
         {
             _store.Reject(stored);
-            context.Logger.AssignmentRefused(group.Path, "a quota leaves no room for the partitions' locks. Delete data, or raise the quota");
+            context.Logger.AssignmentRefused(_store.Path, "a quota leaves no room for the partitions' locks. Delete data, or raise the quota");
         }
 
         // This also postpones the next probe for as long as locks are refused.
@@ -78,8 +78,12 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
-        await member.AnnounceAsync(set.Digest, stop);
-        if (!view.Members.ContainsKey(member.Id) || (view with { Members = view.Members.SetItem(member.Id, set.Digest) }).Correction(set) is null)
+        await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, stop);
+        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id);
+        PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
+        if (takesPart && await _store.RetainAsync(announced, stop) is { } reason)
+            return BeginHashing(reason);
+        if (!takesPart || announced.Correction(set) is null)
         {
             _outdatedAt = null;
             return Timeout.InfiniteTimeSpan;
@@ -92,10 +96,12 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
         string? refusal = await _store.CorrectAsync(view, set, stop);
         _outdatedAt = null;
-        if (refusal is null)
-            return BackgroundLoop.RetryDelay;
+        return refusal is null ? BackgroundLoop.RetryDelay : BeginHashing(refusal);
+    }
 
-        context.Logger.AssignmentRefused(group.Path, refusal);
+    private TimeSpan BeginHashing(string refusal)
+    {
+        context.Logger.AssignmentRefused(_store.Path, refusal);
         _refusedAt = context.Time.GetTimestamp();
         return TimeSpan.Zero;
     }
@@ -112,6 +118,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), stop);
         if (state.View is { UsesHashing: true, Assignment.Shares.Length: > 0 })
             await _store.ClearAsync(state.View, stop);
+        await reference.RemoveAsync(stop);
         if (_store.BreaksConnection)
             return Timeout.InfiniteTimeSpan;
 

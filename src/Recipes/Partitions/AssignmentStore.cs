@@ -5,7 +5,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Writes a partitioner's assignment, and tells a refusal from a failure that a retry can overcome.</summary>
-internal sealed class AssignmentStore(ICoordinationClient client, Group group)
+internal sealed class AssignmentStore(ICoordinationClient client, Group group, AssignmentReference reference)
 {
     // A server closes the connection without a reply if a request exceeds its jute.maxbuffer.
     private const int LostRepliesAsEvidence = 3;
@@ -15,8 +15,25 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
     private ReadOnlyMemory<byte> _latest;
     private (int Version, int Count) _lostReplies;
 
+    public ZnodePath Path { get; } = PartitionAssignment.PathOf(group.Path.Parent);
+
     /// <summary>Whether the write itself ends the connection. Another attempt would interrupt the application's requests.</summary>
     public bool BreaksConnection => _lostReplies.Count >= LostRepliesAsEvidence;
+
+    /// <summary>Keeps the assignment's znode in existence unless the group hashes.</summary>
+    /// <returns>The reason for a refusal, or null.</returns>
+    public async Task<string?> RetainAsync(PartitionGroupView view, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await (view.UsesHashing ? reference.RemoveAsync(cancellationToken) : reference.AddAsync(view, cancellationToken));
+            return null;
+        }
+        catch (CoordinationException e) when (!RetryRules.IsWriteRejection(e) && ReasonFor(e) is { } reason)
+        {
+            return reason;
+        }
+    }
 
     /// <summary>Corrects the assignment, unless it has changed since the view was read.</summary>
     /// <returns>The reason for a refusal, or null.</returns>
@@ -39,7 +56,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
         }
     }
 
-    /// <summary>Checks whether the reason for a refusal is gone, without changing anything.</summary>
+    /// <summary>Checks whether the reason for a refusal is gone, without changing the assignment.</summary>
     public async Task<bool> WouldAcceptAsync(PartitionState state, CancellationToken cancellationToken)
     {
         (PartitionGroupView view, PartitionSet own) = state;
@@ -49,7 +66,11 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
             view = view with { Members = await ReadMembersAsync(cancellationToken) };
             PartitionAssignment alone = PartitionAssignment.None with { Shares = [new(Guid.Empty.ToString(), [own.Digest], own.Keys)] };
             ReadOnlyMemory<byte> data = view.HasUnequalSets ? _latest : alone.ToBytes();
-            return FitsInReply(data) && await PassesAsync(data, cancellationToken);
+            if (!FitsInReply(data))
+                return false;
+
+            await reference.AddAsync(view, cancellationToken);
+            return await PassesAsync(data, cancellationToken);
         }
         catch (CoordinationException e) when (ReasonFor(e) is not null)
         {
@@ -62,7 +83,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
 
     /// <summary>Tries once to free the assignment's bytes.</summary>
     public async Task ClearAsync(PartitionGroupView view, CancellationToken cancellationToken) =>
-        await client.BeginTransaction().Set(group.Path, default, view.Version).CommitAsync(cancellationToken);
+        await client.BeginTransaction().Set(Path, default, view.Version).CommitAsync(cancellationToken);
 
     // A reply that is too large closes the connection, and the watch would read it again and again.
     private bool FitsInReply(ReadOnlyMemory<byte> data) => data.Length + ReplyOverhead <= Math.Max(client.MaxReplySize, SmallestLimit);
@@ -71,8 +92,9 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
     {
         OutcomeUnknownException when BreaksConnection =>
             Invariant($"the server closes the connection on its {_latest.Length} bytes. Raise jute.maxbuffer, and restart this instance"),
-        { Code: ErrorCode.NoAuth } => "access is denied. Grant permission to write that znode",
-        { Code: ErrorCode.QuotaExceeded } => Invariant($"its {_latest.Length} bytes exceed a quota. Delete data, or raise the quota"),
+        { Code: ErrorCode.NoAuth } => "access is denied. Grant permission to write that znode, and to create it and its children",
+        { Code: ErrorCode.QuotaExceeded } => "it would exceed a quota. Delete data, or raise the quota",
+        { Code: ErrorCode.NoChildrenForEphemerals } => "an ephemeral znode is in the way. Give that znode another name",
         { Code: ErrorCode.NotReadOnly } => "the servers' memory is full. Delete data, or give them more memory",
         { Code: ErrorCode.BadArguments } =>
             Invariant($"its {_latest.Length} bytes exceed a size limit. Use shorter names, or raise MaxRequestSize, MaxReplySize and jute.maxbuffer"),
@@ -89,7 +111,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
         _lostReplies = default;
         _latest = data;
         if (!FitsInReply(data))
-            throw new CoordinationException(ErrorCode.BadArguments, "The assignment exceeds MaxReplySize.", group.Path);
+            throw new CoordinationException(ErrorCode.BadArguments, "The assignment exceeds MaxReplySize.", Path);
 
         // Lost replies count against the size only if a small write gets its reply between them.
         if (lost > 0)
@@ -97,9 +119,9 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
         try
         {
             // Unlike a plain write with a version, a transaction is not sent again by the client.
-            TransactionOutcome outcome = await client.BeginTransaction().Set(group.Path, data, version).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await client.BeginTransaction().Set(Path, data, version).CommitAsync(cancellationToken);
             if (outcome.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode))
-                throw new CoordinationException(outcome.Error, $"Cannot write {group.Path}: {outcome.Error}.", group.Path);
+                throw new CoordinationException(outcome.Error, $"Cannot write {Path}: {outcome.Error}.", Path);
         }
         catch (OutcomeUnknownException) when (data.Length > SmallestLimit)
         {
@@ -110,5 +132,5 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group)
 
     /// <summary>Sends the write in a transaction whose second operation always fails.</summary>
     private async Task<bool> PassesAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
-        await client.BeginTransaction().Set(group.Path, data).Check(group.Path, int.MaxValue).CommitAsync(cancellationToken) is { FailedIndex: 1 };
+        await client.BeginTransaction().Set(Path, data).Check(Path, int.MaxValue).CommitAsync(cancellationToken) is { FailedIndex: 1 };
 }

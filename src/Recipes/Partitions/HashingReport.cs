@@ -4,15 +4,17 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Logs when a group begins and stops hashing, and degrades the health check while that can leave a partition without an owner.</summary>
-internal sealed class HashingReport(RecipeContext context, ZnodePath members) : IDisposable
+internal sealed class HashingReport(RecipeContext context, ZnodePath path) : IDisposable
 {
+    private const string Unreadable = "this instance cannot read that znode. Grant it permission, clear the znode's data, or upgrade the instance";
+
     private readonly HealthProblem _unequalSets = new(context.Client);
     private bool _isHashing;
 
     public void Update(PartitionGroupView view)
     {
         if (view.UsesHashing && view.HasUnequalSets)
-            _unequalSets.Report($"Some partitions of {members.Parent} may run nowhere, because they are hashed and the instances' lists differ.");
+            _unequalSets.Report($"Some partitions of {path} may run nowhere, because they are hashed and the instances' lists differ.");
         else
             _unequalSets.Clear();
 
@@ -23,11 +25,11 @@ internal sealed class HashingReport(RecipeContext context, ZnodePath members) : 
 
         _isHashing = isHashing;
         if (view.Assignment is null)
-            context.Logger.AssignmentRefused(members, "that znode has data that this version cannot read. Clear it, or upgrade this instance");
+            context.Logger.AssignmentRefused(PartitionAssignment.PathOf(path), Unreadable);
         else if (isHashing)
-            context.Logger.PartitionHashingBegan(members.Parent);
+            context.Logger.PartitionHashingBegan(path);
         else
-            context.Logger.PartitionHashingEnded(members.Parent);
+            context.Logger.PartitionHashingEnded(path);
     }
 
     public void Dispose() => _unequalSets.Dispose();

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
@@ -9,14 +10,18 @@ namespace Coordination.Recipes;
 /// <param name="Sets">The digests of the sets that contain them, in ordinal order.</param>
 internal sealed record PartitionShare(string Owner, string[] Sets, string[] Partitions);
 
-/// <summary>
-/// The owner of every partition, which also records the content of each member's set. It is the data of <c>&lt;path&gt;/members</c>.
-/// </summary>
+/// <summary>The owner of every partition, which also records the content of each member's set.</summary>
 internal sealed record PartitionAssignment(int Version, PartitionShare[] Shares)
 {
+    // This is two levels deep, because a group at the partitioner's path would take a child with data for a member.
+    private const string RelativePath = "assignment/current";
     private const int CurrentVersion = 1;
 
     public static readonly PartitionAssignment None = new(CurrentVersion, []);
+
+    public static ZnodePath PathOf(ZnodePath partitioner) => partitioner / RelativePath;
+
+    public static bool MayBeAt(ZnodePath path) => path.Value.EndsWith("/" + RelativePath, StringComparison.Ordinal);
 
     /// <summary>Returns null if the data is not an assignment of a known version.</summary>
     public static PartitionAssignment? Read(ReadOnlyMemory<byte> data)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -6,22 +7,30 @@ namespace Coordination.Recipes;
 
 /// <summary>The members of a partitioner and their stored assignment.</summary>
 /// <param name="Members">The digest of each member's set, by member ID.</param>
-/// <param name="Assignment">Null if the znode has other data, which must not be overwritten.</param>
+/// <param name="Assignment">Null if the znode may not be read, or has other data, which must not be overwritten.</param>
 /// <param name="Version">The version of the assignment's znode.</param>
-internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Members, PartitionAssignment? Assignment, int Version)
+/// <param name="Created">The czxid of that znode, or 0 if it does not exist.</param>
+internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Members, PartitionAssignment? Assignment, int Version, long Created = 0)
 {
     public const string GroupName = "members";
 
     /// <summary>Whether the whole group ignores the stored assignment, and uses the rendezvous hash.</summary>
-    public bool UsesHashing => Assignment is null || Members.Values.Any(PartitionMember.IsHashing);
+    public bool UsesHashing => Members.Values.Any(PartitionMember.IsHashing);
 
     /// <summary>Whether members are known to list different partitions.</summary>
     public bool HasUnequalSets => Members.Values
         .Where(static digest => digest != PartitionMember.Unknown).DistinctBy(PartitionMember.AsHashing, StringComparer.Ordinal).Skip(1).Any();
 
-    public static IObservable<PartitionGroupView> Observe(Group group) => group.Observe(() => new Builder(group.Path));
-
-    public static bool IsAssignment(Znode znode) => znode.Path.Name == GroupName && PartitionAssignment.Read(znode.Data) is not null;
+    /// <summary>Watches the members and the assignment until the client is disposed, and then fails.</summary>
+    public static IObservable<PartitionGroupView> Observe(RecipeContext context, Group group, Action<Exception> interrupted)
+    {
+        ZnodePath path = PartitionAssignment.PathOf(group.Path.Parent);
+        return context.KeepWatching(group.Path, group.Observe(() => new Builder(group.Path)), interrupted)
+            .Concat(Observable.Throw<ImmutableDictionary<string, string>>(new ObjectDisposedException(nameof(ICoordinationClient))))
+            .CombineLatest(
+                context.KeepWatching(path, ObserveAssignment(context, path), interrupted),
+                static (members, stored) => stored with { Members = members });
+    }
 
     /// <summary>Returns the assignment that should replace the stored one, or null if nothing needs to be written.</summary>
     public PartitionAssignment? Correction(PartitionSet own)
@@ -33,22 +42,33 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         return next.IsSameAs(Assignment) ? null : next;
     }
 
-    private sealed class Builder(ZnodePath path) : SnapshotBuilder<PartitionGroupView>
+    /// <summary>A denied read is a value and no failure, because the group can hash without the assignment.</summary>
+    private static IObservable<PartitionGroupView> ObserveAssignment(RecipeContext context, ZnodePath path) => Observable
+        .Defer(() => context.Client.Observe(path))
+        .Where(static view => view.Freshness != Freshness.Suspended)
+        .Select(static view => view.Current is { } znode
+            ? new PartitionGroupView([], PartitionAssignment.Read(znode.Data), znode.Stat.Version, znode.Stat.Czxid)
+            : new PartitionGroupView([], PartitionAssignment.None, Version: 0))
+        .Catch(static (AccessDeniedException e) => Observable.Throw<PartitionGroupView>(e).Prepend(new([], Assignment: null, Version: 0)))
+        .RetryWhen(failures => failures.SelectMany(failure => Observable.FromAsync(stop =>
+            failure is AccessDeniedException ? Task.Delay(AssignmentKeeper.ProbeInterval, context.Time, stop) : Task.FromException(failure))));
+
+    private sealed class Builder(ZnodePath path) : SnapshotBuilder<ImmutableDictionary<string, string>>
     {
-        private PartitionGroupView _view = new(ImmutableDictionary<string, string>.Empty, PartitionAssignment.None, Version: 0);
+        private ImmutableDictionary<string, string> _members = [];
 
         protected override bool Apply(TreeChange change)
         {
             if (change.Path == path)
-                _view = _view with { Assignment = PartitionAssignment.Read(change.After?.Data ?? default), Version = change.After?.Stat.Version ?? 0 };
-            else if (change.After is { } znode && Group.IsMember(znode))
-                _view = _view with { Members = _view.Members.SetItem(change.Path.Name, PartitionMember.DigestIn(znode.Data.Span)) };
-            else
-                _view = _view with { Members = _view.Members.Remove(change.Path.Name) };
+                return false;
+
+            _members = change.After is { } znode && Group.IsMember(znode)
+                ? _members.SetItem(change.Path.Name, PartitionMember.DigestIn(znode.Data.Span))
+                : _members.Remove(change.Path.Name);
             return true;
         }
 
-        // Keep the current assignment while disconnected. Even if it is stale, each partition's lock prevents two concurrent owners.
-        protected override PartitionGroupView? Build(Freshness freshness) => freshness == Freshness.Suspended ? null : _view;
+        // Keep the current members while disconnected. Even if they are stale, each partition's lock prevents two concurrent owners.
+        protected override ImmutableDictionary<string, string>? Build(Freshness freshness) => freshness == Freshness.Suspended ? null : _members;
     }
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -14,7 +13,6 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
 
     private PersistentNode? _node;
     private string? _announced;
-    private bool _isWriteDenied;
 
     public string Id { get; } = Guid.NewGuid().ToString();
 
@@ -40,7 +38,7 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
     public async Task AnnounceAsync(string digest, CancellationToken cancellationToken)
     {
         // A replaced znode is absent for a moment, which moves hashed partitions. Do not repeat that for every new set.
-        if (_isWriteDenied && IsHashing(digest))
+        if (_node is { WasReplaced: true } && IsHashing(digest) && digest != _announced)
             digest = Unknown;
         if (digest == _announced)
             return;
@@ -49,44 +47,11 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
         _announced = null;
         byte[] data = [.. Marker, .. Encoding.UTF8.GetBytes($"{digest} {identity}")];
         if (_node is null)
-        {
-            _node = new PersistentNode(context, Path, data, new(), attempted);
-        }
-        else if (!await TrySetAsync(_node, data, cancellationToken))
-        {
-            if (!_isWriteDenied)
-            {
-                _isWriteDenied = true;
-                await AnnounceAsync(digest, cancellationToken);
-                return;
-            }
-
-            await ReplaceAsync(data, cancellationToken);
-        }
-
+            _node = new PersistentNode(context, Path, data, new() { ReplacesIfDenied = true }, attempted);
+        else
+            await _node.SetAsync(data, cancellationToken);
         _announced = digest;
     }
 
     public ValueTask DisposeAsync() => _node?.DisposeAsync() ?? ValueTask.CompletedTask;
-
-    private static async Task<bool> TrySetAsync(PersistentNode node, byte[] data, CancellationToken cancellationToken)
-    {
-        using var waits = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task set = node.SetAsync(data, waits.Token).AsTask();
-        Task denied = node.Status.WaitForAsync(static status => status.Error is AccessDeniedException, waits.Token);
-        Task first = await Task.WhenAny(set, denied);
-        await waits.CancelAsync();
-        await Task.WhenAll(set, denied).ConfigureAwait(RetryRules.NoThrow);
-        await first;
-        return first == set;
-    }
-
-    /// <summary>Changes the data without permission to write, which a member does not otherwise need.</summary>
-    private async Task ReplaceAsync(byte[] data, CancellationToken cancellationToken)
-    {
-        TransactionOutcome outcome = await context.Client.BeginTransaction()
-            .Delete(Path).Create(Path, data, new() { Kind = CreateKind.Ephemeral }).CommitAsync(cancellationToken);
-        if (!outcome.Committed)
-            throw new AccessDeniedException(Path);
-    }
 }

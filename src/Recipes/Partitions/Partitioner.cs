@@ -5,7 +5,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Layout: a group at <c>&lt;path&gt;/members</c>, whose own znode holds the assignment, and one lock per partition at
+/// Layout: a group at <c>&lt;path&gt;/members</c>, the assignment at <c>&lt;path&gt;/assignment/current</c>, and one lock per partition at
 /// <c>&lt;path&gt;/partitions/&lt;name&gt;</c>. The assignment names each partition's owner, and the lock ensures that the previous owner has
 /// stopped.
 /// </summary>
@@ -37,9 +37,10 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         void RecordJoin(Exception? failure) => failures.RecordAttempt(FailureTracker.AllPartitions, failure);
         var member = new PartitionMember(context, _group, identity, RecordJoin);
         var ownership = new PartitionOwnership(member.Id);
-        var keeper = new AssignmentKeeper(context, _group, member);
+        var reference = new AssignmentReference(context.Client, PartitionAssignment.PathOf(path), member.Id);
+        var keeper = new AssignmentKeeper(context, _group, member, reference);
         var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, keeper.OnQuotaFull, failures).RunAsync);
-        using var hashing = new HashingReport(context, _group.Path);
+        using var hashing = new HashingReport(context, path);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task keeping = keeper.RunAsync(stop.Token);
         try
@@ -64,6 +65,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
 
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
             await member.DisposeAsync();
+            await context.Cleanups.WaitAsync(reference.RemoveAsync(CancellationToken.None));
             await stopped;
         }
     }
@@ -80,10 +82,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
     private static PartitionedServiceOptions WithoutBackoff(LockOptions options) =>
         new() { Identity = options.Identity, Policy = options.Policy, MaxRestartDelay = TimeSpan.Zero };
 
-    // The watch completes only when the client is disposed.
-    private IObservable<PartitionState> States(Action<Exception?> attempted) => context
-        .KeepWatching(_group.Path, PartitionGroupView.Observe(_group), attempted)
+    private IObservable<PartitionState> States(Action<Exception?> attempted) => PartitionGroupView.Observe(context, _group, attempted)
         .Do(_ => attempted(null))
-        .Concat(Observable.Throw<PartitionGroupView>(new ObjectDisposedException(nameof(ICoordinationClient))))
         .CombineLatest(new PartitionSource(context, path, source).Sets, static (view, set) => new PartitionState(view, set));
 }

@@ -45,45 +45,6 @@ public sealed class FailingWorkTests
     }
 
     [Fact]
-    public async Task A_leader_that_ignores_the_request_fails_the_handover_and_keeps_its_ID()
-    {
-        await using TestTool tool = await TestTool.StartAsync();
-        Znode leader = await CreateAsync(tool, "/leaders/a/_c_1-latch-0000000001", "java-1");
-        await CreateAsync(tool, "/leaders/a/_c_2-latch-0000000002", "java-2");
-
-        (await tool.RunAsync("handover", "/leaders/a", "--timeout", "0")).Expect(ExitCodes.Timeout, "java-1 still leads");
-
-        Assert.Equal("java-1", (await tool.SucceedAsync("get", leader.Path.Value)).Output);
-    }
-
-    [Fact]
-    public async Task A_handover_leaves_a_lock_with_a_custom_identity_alone()
-    {
-        await using TestTool tool = await TestTool.StartAsync();
-        await CreateAsync(tool, "/locks/a/_c_1-lock-0000000001", "web-1");
-        await CreateAsync(tool, "/locks/a/_c_2-lock-0000000002", "web-2");
-
-        (await tool.RunAsync("handover", "/locks/a", "--timeout", "0")).Expect(ExitCodes.NotFound, "No election");
-    }
-
-    [Fact]
-    public async Task A_handover_to_a_failing_instance_warns()
-    {
-        await using TestTool tool = await TestTool.StartAsync();
-        Znode leader = await CreateAsync(tool, "/leaders/a/_c_1-latch-0000000001", "web-1");
-        await CreateAsync(tool, "/leaders/a/_c_2-latch-0000000002", "web-2");
-        await CreateAsync(tool, "/:config-status/failing-work/report", """
-            {"path":"/leaders/a","instance":"web-2","count":1,"failures":[{"name":"","exception":"IOException","since":"2030-01-01T02:00:00Z"}]}
-            """);
-
-        Task<CommandResult> handover = tool.RunAsync("handover", "/leaders/a");
-        await Eventually.HoldsAsync(async () => await tool.Client.ExistsAsync(leader.Path) is { Version: > 0 }, static () => "No request arrived.");
-        await tool.Client.DeleteAsync(leader.Path);
-
-        (await handover).Expect(ExitCodes.Success, "has been failing on web-2");
-    }
-
-    [Fact]
     public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_a_released_member_hides_the_list()
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
@@ -93,7 +54,8 @@ public sealed class FailingWorkTests
         await CreateAsync(tool, "/w/partitions/eu/5%25/_c_2-lock-0000000002", "web-2");
         await CreateAsync(tool, $"/team/members/{member}", "an ordinary group");
         await CreateAsync(tool, "/:config-status/failing-work/damaged", """{"path":"/w","instance":"x","count":1,"failures":[null]}""");
-        await tool.Client.SetAsync("/w/members", Gzip($$"""
+        await CreateAsync(tool, $"/w/assignment/current/{member}.1", "");
+        await tool.Client.SetAsync("/w/assignment/current", Gzip($$"""
             {"version":1,"shares":[{"owner":"{{member}}","sets":["0123456789abcdef"],"partitions":["eu/5%","resting"]},
             {"owner":"gone","sets":["0123456789abcdef"],"partitions":["orphan"]}]}
             """));

@@ -1,3 +1,4 @@
+using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -24,6 +25,15 @@ internal sealed class ScriptedTree : IDisposable
     public static TreeChange Creation(ZnodePath path, byte[] data) => new(TreeChangeKind.Created, path, null, new(path, data, default));
 
     public static TreeChange Deletion(ZnodePath path) => new(TreeChangeKind.Deleted, path, new(path, default, default), null);
+
+    /// <summary>Observes the tree as the members of a partitioner that has no stored assignment.</summary>
+    public static IObservable<PartitionGroupView> ObservePartitioner(ICoordinationClient client)
+    {
+        ZnodePath path = PartitionAssignment.PathOf(Root.Parent);
+        client.Observe(path).Returns(Observable.Return(new ZnodeView(path, null, Freshness.Live)));
+        var context = RecipeContext.Of(client);
+        return PartitionGroupView.Observe(context, new(context, Root), static _ => { });
+    }
 
     public void Send(TreeChange change) => _changes.OnNext(change);
 

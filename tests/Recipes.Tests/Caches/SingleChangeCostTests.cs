@@ -53,7 +53,7 @@ public sealed class SingleChangeCostTests
     {
         var ownership = new PartitionOwnership("m99");
         var set = new PartitionSet(["a", "b", "c"]);
-        return new(PartitionGroupView.Observe(new(RecipeContext.Of(client), ScriptedTree.Root)).Subscribe(view => ownership.Update(view, set)));
+        return new(ScriptedTree.ObservePartitioner(client).Subscribe(view => ownership.Update(view, set)));
     });
 
     private static void AssertCostIsIndependentOfSize(Func<ICoordinationClient, Reader> start)

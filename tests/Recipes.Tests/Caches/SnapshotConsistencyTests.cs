@@ -99,7 +99,7 @@ public sealed class SnapshotConsistencyTests : IDisposable
         List<IEnumerable<string>> assignments = [];
         var ownership = new PartitionOwnership("m3");
         var set = new PartitionSet(partitions);
-        using IDisposable members = PartitionGroupView.Observe(new(RecipeContext.Of(_tree.Client), ScriptedTree.Root))
+        using IDisposable members = ScriptedTree.ObservePartitioner(_tree.Client)
             .Subscribe(view => assignments.Add(ownership.Update(view, set)));
         _tree.Send(TreeChangeKind.Initialized);
         SortedDictionary<string, Entry> model = new(StringComparer.Ordinal);

@@ -34,9 +34,9 @@ public sealed class PartitionFallbackTests
         });
         if (reason == "exceed a quota")
         {
-            await client.CreateOrSetAsync(PartitionInstances.Members, "");
-            await client.CreateOrSetAsync("/zookeeper/quota/work/members/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=1000");
-            await client.CreateOrSetAsync("/zookeeper/quota/work/members/zookeeper_stats", "count=0,bytes=0");
+            await client.CreateOrSetAsync("/work/assignment", "");
+            await client.CreateOrSetAsync("/zookeeper/quota/work/assignment/zookeeper_limits", "count=-1,bytes=-1=;byteHardLimit=1000");
+            await client.CreateOrSetAsync("/zookeeper/quota/work/assignment/zookeeper_stats", "count=0,bytes=0");
         }
 
         await using PartitionInstances group = new();
@@ -53,7 +53,7 @@ public sealed class PartitionFallbackTests
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
         client.Before = (operation, path, _) =>
-            operation == "create" && path.IsAtOrBelow("/work/partitions") && fixture.Tree.Find(PartitionInstances.Members) is { Data.IsEmpty: false }
+            operation == "create" && path.IsAtOrBelow("/work/partitions") && fixture.Tree.Find(PartitionInstances.Assignment) is { Data.IsEmpty: false }
                 ? throw new CoordinationException(ErrorCode.QuotaExceeded, "Full.")
                 : Task.CompletedTask;
         await using PartitionInstances group = new();
@@ -83,6 +83,23 @@ public sealed class PartitionFallbackTests
     }
 
     [Fact]
+    public async Task The_assignment_lasts_until_its_last_member_has_stopped()
+    {
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
+        await using (PartitionInstances group = new())
+        {
+            group.Start(client, Names);
+            group.Start(client, Names);
+            await RecipeFixture.UntilChildrenAsync(client, PartitionInstances.Assignment, 2);
+            await group.RequestStopAsync(0);
+            await RecipeFixture.UntilChildrenAsync(client, PartitionInstances.Assignment, 1);
+        }
+
+        Assert.Empty(await RecipeFixture.ChildrenAsync(client, PartitionInstances.Assignment));
+    }
+
+    [Fact]
     public async Task A_writer_with_an_outdated_view_undoes_neither_a_join_nor_a_newer_assignment()
     {
         await using var fixture = new EmbeddedFixture();
@@ -92,12 +109,13 @@ public sealed class PartitionFallbackTests
         group.Start(client, Names);
         await group.UntilCountsAsync(35, 35);
         var members = new Group(RecipeContext.Of(client), PartitionInstances.Members);
-        PartitionGroupView view = await PartitionGroupView.Observe(members).WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
-        var store = new AssignmentStore(client, members);
+        PartitionGroupView view = await PartitionGroupView.Observe(RecipeContext.Of(client), members, static _ => { })
+            .WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
+        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer"));
 
         await store.CorrectAsync(view with { Members = view.Members.Remove(view.Members.Keys.First()) }, new(Names), CancellationToken.None);
         await store.CorrectAsync(view with { Assignment = PartitionAssignment.None, Version = 0 }, new(Names), CancellationToken.None);
 
-        Assert.Equal(view.Version, (await client.ExistsAsync(members.Path))!.Value.Version);
+        Assert.Equal(view.Version, (await client.ExistsAsync(store.Path))!.Value.Version);
     }
 }

@@ -11,6 +11,7 @@ internal sealed class PartitionInstances(TimeProvider? time = null) : IAsyncDisp
 {
     public const string Path = "/work";
     public const string Members = "/work/members";
+    public const string Assignment = "/work/assignment/current";
 
     private readonly List<(CancellationTokenSource Stop, Task Running)> _instances = [];
     private readonly ConcurrentQueue<string> _overlaps = new();

@@ -17,7 +17,7 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
             group.Start(_one, Names(48));
         await group.UntilCountsAsync(16, 16, 16);
         group.Interrupted.Clear();
-        int version = (await _one.ExistsAsync(Members))!.Value.Version;
+        int version = (await _one.ExistsAsync(Assignment))!.Value.Version;
 
         group.Start(_two, Names(48));
         await group.UntilCountsAsync(12, 12, 12, 12);
@@ -25,7 +25,7 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
         await group.UntilCountsAsync(16, 16, 16);
 
         Assert.Equal(12 + 12, group.Interrupted.Count);
-        Assert.Equal(version + 2, (await _one.ExistsAsync(Members))!.Value.Version);
+        Assert.Equal(version + 2, (await _one.ExistsAsync(Assignment))!.Value.Version);
         Assert.Empty(group.Log.Problems());
     }
 
@@ -97,18 +97,20 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
             IReadOnlyList<string> ids = await RecipeFixture.ChildrenAsync(_two, Members);
             var expected = Names(40).Where(name => RendezvousHash.OwnerOf(ids, name) != "released").ToHashSet(StringComparer.Ordinal);
             await group.UntilAsync(() => expected.SetEquals(group.Owners.Keys));
-            await RecipeFixture.UntilAsync(async () => await _two.ExistsAsync(Members) is { DataLength: 0 }, "the assignment is cleared");
+            await RecipeFixture.UntilAsync(async () => await _two.ExistsAsync(Assignment) is not { DataLength: > 0 }, "the assignment is cleared");
         }
 
         await group.UntilCountsAsync(20, 20);
         Assert.Empty(group.Log.Problems());
     }
 
-    [Fact]
-    public async Task A_denied_write_means_hashing_until_the_permission_is_granted()
+    [Theory]
+    [InlineData(Permissions.Write)]
+    [InlineData(Permissions.Create)]
+    public async Task A_denied_write_means_hashing_until_the_permission_is_granted(Permissions denied)
     {
-        Acl[] noWrite = [new(Permissions.All & ~Permissions.Write, "world", "anyone")];
-        await _one.CreateAsync(Members, options: new() { CreateParents = true, Acl = noWrite });
+        await _one.CreateOrSetAsync(Assignment, "");
+        await _one.SetAclAsync(Assignment, [new(Permissions.All & ~denied, "world", "anyone")]);
         var time = new ObservedTimeProvider();
         await using PartitionInstances group = new(time);
         group.Start(_one, Names(6));
@@ -116,9 +118,9 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
         await time.AdvanceToTimerAsync(AssignmentKeeper.ProbeInterval);
         await time.WaitForTimerAsync(AssignmentKeeper.ProbeInterval);
 
-        await _one.SetAclAsync(Members, Acl.Open);
+        await _one.SetAclAsync(Assignment, Acl.Open);
         time.Advance(AssignmentKeeper.ProbeInterval);
-        await RecipeFixture.UntilAsync(async () => await _one.ExistsAsync(Members) is { DataLength: > 0 }, "the assignment is stored");
+        await RecipeFixture.UntilAsync(async () => await _one.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
 
         Assert.Contains("access is denied", Assert.Single(group.Log.Problems()), StringComparison.Ordinal);
         Assert.Empty(group.Interrupted);
@@ -137,17 +139,37 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
 
         await group.UntilCountsAsync(3);
         Assert.Empty(group.Interrupted);
+        Assert.Empty(group.Log.Problems());
     }
 
     [Fact]
-    public async Task Other_data_in_the_groups_znode_is_kept()
+    public async Task A_member_that_may_not_read_the_assignment_makes_the_group_hash()
     {
-        await _one.CreateOrSetAsync(Members, "a note");
+        await _one.CreateOrSetAsync(Assignment, "");
+        await _one.SetAclAsync(Assignment, [new(Permissions.All & ~Permissions.Read, "world", "anyone")]);
+        var time = new ObservedTimeProvider();
+        await using PartitionInstances group = new(time);
+        group.Start(_one, Names(6));
+
+        await group.UntilCountsAsync(6);
+        GroupMember member = Assert.Single(await _one.CreateGroup(Members).GetMembersAsync());
+        Assert.True(PartitionMember.IsHashing(PartitionMember.DigestIn(member.Data.Span)));
+
+        await _one.SetAclAsync(Assignment, Acl.Open);
+        await time.AdvanceToTimerAsync(AssignmentKeeper.ProbeInterval);
+        await RecipeFixture.UntilAsync(async () => await _one.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
+        Assert.Contains("cannot read", Assert.Single(group.Log.Problems()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Other_data_in_the_assignments_znode_is_kept()
+    {
+        await _one.CreateOrSetAsync(Assignment, "a note");
         await using PartitionInstances group = new();
         group.Start(_one, Names(3));
 
         await group.UntilCountsAsync(3);
-        Assert.Equal("a note", (await _one.TryGetAsync(Members))!.ReadText());
+        Assert.Equal("a note", (await _one.TryGetAsync(Assignment))!.ReadText());
         Assert.Equal(1, group.CountOf(3411));
     }
 
@@ -162,6 +184,10 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
         Assert.All(names, name => Assert.True(group.Owners.ContainsKey(name)));
         Assert.Equal(1, group.CountOf(3415));
         Assert.Empty(await _one.CreateGroup(PartitionInstances.Path).GetMembersAsync());
+
+        // Released versions take any child with data for a member.
+        foreach (string child in await RecipeFixture.ChildrenAsync(_one, PartitionInstances.Path))
+            Assert.Equal(0, (await _one.ExistsAsync($"{PartitionInstances.Path}/{child}"))!.Value.DataLength);
     }
 }
 
