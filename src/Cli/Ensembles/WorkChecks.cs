@@ -15,7 +15,7 @@ internal static class WorkChecks
         {
             try
             {
-                findings.AddRange(WorkFindings.Failing(await WorkInspector.ReadFailuresAsync(client, chroot, cancellationToken)).Select(AsWarning));
+                findings.AddRange(WorkFindings.Failing(await WorkInspector.ReadFailuresAsync(client, chroot, cancellationToken)).Select(ForDoctor));
             }
             catch (AccessDeniedException)
             {
@@ -26,17 +26,14 @@ internal static class WorkChecks
         foreach (ZnodePath path in map.Partitioners)
         {
             RecipeReport report = await RecipeInspector.ScanAsync(client, path, new() { IncludeServices = false, IncludeWork = true }, cancellationToken);
-            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path).Select(WorkFindings.Stuck).OfType<Finding>().Select(AsNote));
+            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path).Select(WorkFindings.Stuck).OfType<Finding>().Select(ForDoctor));
         }
 
         return findings;
     }
 
-    /// <summary>Healthy work can take minutes to finish its batch in a rebalance, so a wait must not fail <c>--strict</c>.</summary>
-    private static Finding AsNote(Finding found) => AsWarning(found) with { Severity = Severity.Note };
-
-    private static Finding AsWarning(Finding found) => new(
-        Severity.Warning,
+    private static Finding ForDoctor(Finding found) => new(
+        found.Severity == Severity.Note ? Severity.Note : Severity.Warning,
         found.Check,
         $"{found.Subject}: {found.Message} This began at {Formats.Time(found.Since.GetValueOrDefault())}.",
         $"See 'coordination {(found.Check == "elections" ? "leaders" : "partitions")}' and the logs of those instances.");

@@ -11,13 +11,19 @@ internal sealed class HandoverCommand : CliCommand
 {
     private readonly Argument<string> _path = new("path") { Description = "The election's path, as 'coordination leaders' shows it." };
     private readonly Option<TimeSpan?> _timeout = Formats.DurationOption("--timeout", "How long to wait for the new leader. The default is 30s.");
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Accept candidates of other libraries or of versions before 0.8.0, and a selector outside /leaders.",
+        Arity = ArgumentArity.Zero,
+    };
 
     public HandoverCommand()
         : base("handover", "Ask the leader of an election to resign, and wait for the next one.", "coordination handover /leaders/invoices") =>
-        AddAll(_path, _timeout);
+        AddAll(_path, _timeout, _force);
 
     public override string Remarks => """
         The leader gets its grace period, and then rejoins at the end of the queue. Leaders from Curator and kazoo ignore the request.
+        Never use --force if a candidate is Curator's LeaderLatch, which would not notice its turn.
         To move the leader of the servers, use 'coordination transfer'.
         """;
 
@@ -25,7 +31,8 @@ internal sealed class HandoverCommand : CliCommand
     {
         ZnodePath path = call.ResolvePath(call.Get(_path));
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
-        var handover = new LeaderHandover(client, path, MayBeElection);
+        bool force = call.Get(_force);
+        var handover = new LeaderHandover(client, path, queue => IsElection(queue, force)) { Force = force };
         IReadOnlyList<LockContender> participants = await handover.ReadAsync(cancellationToken);
         if (participants is not [var previous, ..])
         {
@@ -35,12 +42,13 @@ internal sealed class HandoverCommand : CliCommand
 
         try
         {
-            LockContender leader = await handover.RunAsync(participants, call.Get(_timeout) ?? LeaderHandover.DefaultTimeout, cancellationToken);
+            (LockContender leader, string? warning) =
+                await handover.RunAsync(participants, call.Get(_timeout) ?? LeaderHandover.DefaultTimeout, cancellationToken);
             call.Output.Result(
                 new { Path = path, Previous = ContenderFormat.Json(previous), Leader = ContenderFormat.Json(leader) },
                 $"{LeaderHandover.NameOf(previous)} resigned.",
                 $"The new leader is {LeaderHandover.NameOf(leader)}.");
-            if (handover.WarningAbout(leader) is { } warning)
+            if (warning is not null)
                 call.Output.Warning(warning);
             return ExitCodes.Success;
         }
@@ -48,10 +56,15 @@ internal sealed class HandoverCommand : CliCommand
         {
             throw new CliException(ExitCodes.Conflict, e.Message, e);
         }
+        catch (Exception e) when (handover.IsRequested && e is ConnectionUnavailableException or SessionLostException or OperationCanceledException)
+        {
+            call.Output.Warning("The leader may have received the request. Check 'coordination leaders' before you try again.");
+            throw;
+        }
     }
 
     /// <summary>A selector has the znodes of a mutex, so only the path or the holder's application reveals a lock.</summary>
-    private static bool MayBeElection(LockDescription queue) => queue.Kind == RecipeKind.Election
+    private static bool IsElection(LockDescription queue, bool force) => queue.Kind == RecipeKind.Election
         || (queue is { Kind: RecipeKind.Mutex, Contenders: [{ Application: null }, ..] }
-            && !queue.Path.Value.Contains("/locks/", StringComparison.Ordinal));
+            && (force || Array.Find(queue.Path.Value.Split('/'), static name => name is "leaders" or "locks") is "leaders"));
 }

@@ -85,7 +85,16 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
             throw new InvalidOperationException("The root path has no parent.");
 
         int name = path.Value.LastIndexOf('/') + 1;
-        return new($"{path.Value.AsSpan(0, name)}_c_{Guid.NewGuid():D}-{path.Value.AsSpan(name)}");
+        return new($"{path.Value.AsSpan(0, name)}_c_{NewUuid():D}-{path.Value.AsSpan(name)}");
+    }
+
+    /// <summary>Returns a random UUID of version 8. That tells this client's znodes from Curator's, which have version 4.</summary>
+    private static Guid NewUuid()
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        _ = Guid.NewGuid().TryWriteBytes(bytes, bigEndian: true, out _);
+        bytes[6] = (byte)(0x80 | (bytes[6] & 0x0f));
+        return new(bytes, bigEndian: true);
     }
 
     private static string PrefixOf(ZnodePath named) => named.Name[..PrefixLength];

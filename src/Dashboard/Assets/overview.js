@@ -22,7 +22,9 @@ export const overview = () => ({
                 areas.filter(area => area.total > area.problems.length).map(area => h('p', { key: area.name },
                     h('a', { href: pageOf(area) }, `${names[area.name]}: ${number(area.total - area.problems.length)} more`)))),
             areas.filter(area => area.fact).map(area => h('div', { class: 'card', key: area.name },
-                h('p', null, text(area.fact, 800), ' ', h('a', { href: link(area.name, { sort: 'age' }) }, 'Show the oldest')))),
+                h('p', null, text(area.fact, 800), ' ', area.name === 'locks'
+                    ? h('a', { href: link(area.name, { sort: 'age' }) }, 'Show the oldest')
+                    : h('a', { href: link(area.name) }, 'Show them')))),
         ];
     },
 });

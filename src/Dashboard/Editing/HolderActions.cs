@@ -93,8 +93,8 @@ internal sealed class HolderActions(ZnodeReader reader, Func<LockDescription, bo
         {
             // Log before the wait, because the leader can still resign after it has timed out.
             logger.ZnodeChanged(change.User, "asked for a handover from", leader.Path.Value);
-            LockContender next = await handover.RunAsync(participants, LeaderHandover.DefaultTimeout, cancellationToken);
-            return new() { ["leader"] = LeaderHandover.NameOf(next), ["warning"] = handover.WarningAbout(next) };
+            (LockContender next, string? warning) = await handover.RunAsync(participants, LeaderHandover.DefaultTimeout, cancellationToken);
+            return new() { ["leader"] = LeaderHandover.NameOf(next), ["warning"] = warning };
         }
         finally
         {

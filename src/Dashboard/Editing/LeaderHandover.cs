@@ -15,7 +15,16 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a new leader must last. Work that fails at its start ends the term sooner.</summary>
+    private static readonly TimeSpan ShortestTerm = TimeSpan.FromSeconds(1);
+
     private IReadOnlyList<FailureReport> _failures = [];
+
+    /// <summary>Whether to proceed although a candidate may be Curator's.</summary>
+    public bool Force { get; init; }
+
+    /// <summary>Whether the request may have reached the leader.</summary>
+    public bool IsRequested { get; private set; }
 
     public static string NameOf(LockContender participant) =>
         participant.Identity is "" ? $"session {ViewJson.Hex(participant.SessionId)}" : ViewJson.Clip(participant.Identity);
@@ -30,18 +39,28 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
             : report.Elections.Concat(report.Locks).FirstOrDefault(queue => queue.Path == path && isElection(queue))?.Contenders ?? [];
     }
 
-    /// <returns>The new leader.</returns>
-    /// <exception cref="RequestRejectedException">There is no other candidate, or the leader is not the expected one.</exception>
+    /// <returns>The new leader, and a warning if it could not be asked whether it is running.</returns>
+    /// <exception cref="RequestRejectedException">The handover is unsafe or impossible, or the new leader has been failing.</exception>
     /// <exception cref="TimeoutException">No other participant leads in time.</exception>
-    public async Task<LockContender> RunAsync(IReadOnlyList<LockContender> participants, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<(LockContender Leader, string? Warning)> RunAsync(
+        IReadOnlyList<LockContender> participants, TimeSpan timeout, CancellationToken cancellationToken)
     {
         LockContender leader = participants[0];
         if (participants.All(other => IsSameInstance(other, leader)))
             throw Conflict($"{path} has no candidate other than its leader, {NameOf(leader)}. Start another instance first. Nothing was changed.");
+        if (!Force && participants.Skip(1).FirstOrDefault(MayBeCurator) is { } unknown)
+        {
+            throw Conflict(
+                $"The candidate {NameOf(unknown)} uses another library or a version before 0.8.0. If it is Curator's LeaderLatch, the request "
+                + "can leave the election without a working leader. Nothing was changed. "
+                + "Stop the leader's instance, or use 'coordination handover --force' if no candidate is a LeaderLatch.");
+        }
+
         if (await client.TryGetAsync(leader.Path, cancellationToken) is not { } znode || znode.Stat.Czxid != leader.FencingToken)
             throw Conflict($"{NameOf(leader)} no longer leads {path}. Nothing was changed.");
 
         byte[] request = leader.IsReleaseRequested ? znode.Data.ToArray() : [.. "__REVOKE__ "u8, .. znode.Data.Span];
+        IsRequested = true;
         try
         {
             await client.SetAsync(znode.Path, request, znode.Stat.Version, cancellationToken);
@@ -62,41 +81,69 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
         }
     }
 
-    /// <summary>Returns null unless the new leader reports failing work. That is no error, because a report outlasts a repair.</summary>
-    public string? WarningAbout(LockContender leader) => _failures.Any(report => report.Path == path && report.SessionId == leader.SessionId)
-        ? $"The service has been failing on {NameOf(leader)}. If it fails again, leadership can return to the previous leader."
-        : null;
+    /// <summary>
+    /// Curator's latch stops watching the participant before it when that znode is written. Since 0.8.0, this SDK's UUIDs have version 8.
+    /// </summary>
+    private static bool MayBeCurator(LockContender participant) =>
+        !(participant.Path.Name is ['_', 'c', '_', ..] and { Length: > 39 } name && Guid.TryParse(name.AsSpan(3, 36), out Guid id) && id.Version == 8);
 
     private static bool IsSameInstance(LockContender one, LockContender other) => one.SessionId == other.SessionId && one.Identity == other.Identity;
 
     private static RequestRejectedException Conflict(string message) => new(status: 409, message);
 
-    private async Task<LockContender> WaitAsync(LockContender leader, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<(LockContender, string?)> WaitAsync(LockContender leader, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
             await Task.Delay(PollInterval, cancellationToken);
-            LockContender? current = await ReadAsync(cancellationToken) is [var first, ..] ? first : null;
+            IReadOnlyList<LockContender> queue = await ReadAsync(cancellationToken);
+            LockContender? current = queue is [var first, ..] ? first : null;
             if (current is not null && current.FencingToken != leader.FencingToken)
             {
-                return IsSameInstance(current, leader)
-                    ? throw Conflict($"{NameOf(leader)} resigned, but leads {path} again. The other candidates have left, or their work ends at once.")
-                    : current;
+                if (IsSameInstance(current, leader))
+                    throw Conflict($"{NameOf(leader)} resigned, but leads {path} again. The other candidates have left, or their work ends at once.");
+
+                bool mayAsk = !queue.Take(2).Any(other => MayBeCurator(other) && !IsSameInstance(other, leader));
+                if (await LastsAsync(current, mayAsk, cancellationToken))
+                    return (RequireNoFailure(current), mayAsk ? null : $"{NameOf(current)} was not asked to confirm that it is running. Check its log.");
             }
 
             if (Stopwatch.GetElapsedTime(start) >= timeout)
-            {
-                throw new TimeoutException($"{NameOf(leader)} " + current switch
-                {
-                    null => $"resigned, but {path} has no new leader. Check the logs of the other instances.",
-                    { IsReleaseRequested: true } =>
-                        $"still leads {path}, and has not read the request. Curator and kazoo never do. To move the leader, stop that instance.",
-                    _ => $"still leads {path}. Its work may be in its grace period. If it ignores its tokens, restart that instance.",
-                });
-            }
+                throw new TimeoutException($"{NameOf(leader)} {DescribeDelay(leader, current)}");
         }
     }
+
+    private string DescribeDelay(LockContender leader, LockContender? current) => current switch
+    {
+        null => $"resigned, but {path} has no new leader. Check the logs of the other instances.",
+        _ when current.FencingToken != leader.FencingToken =>
+            $"resigned, but {NameOf(current)} has not confirmed that it leads {path}. It may have crashed, or may not read EndRequestedToken.",
+        { IsReleaseRequested: true } =>
+            $"still leads {path}, and has not read the request. Curator and kazoo never do. To move the leader, stop that instance.",
+        _ => $"still leads {path}. Its work may be in its grace period. If it ignores its tokens, restart that instance.",
+    };
+
+    /// <summary>A crashed candidate keeps its znode until its session expires. Only a running leader answers a write with its own.</summary>
+    private async Task<bool> LastsAsync(LockContender next, bool mayAsk, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (mayAsk && await client.TryGetAsync(next.Path, cancellationToken) is { Stat.Version: 0 } znode)
+                await client.TrySetAsync(znode.Path, znode.Data, expectedVersion: 0, cancellationToken);
+        }
+        catch (Exception e) when (e is OutcomeUnknownException or ZnodeNotFoundException)
+        {
+            return false;
+        }
+
+        await Task.Delay(ShortestTerm, cancellationToken);
+        return await client.ExistsAsync(next.Path, cancellationToken) is { } stat && (!mayAsk || stat.Version > 1);
+    }
+
+    private LockContender RequireNoFailure(LockContender next) => _failures.Any(report => report.Path == path && report.SessionId == next.SessionId)
+        ? throw Conflict($"The leader has moved, but the service has been failing on {NameOf(next)}, which now leads {path}. Check its log.")
+        : next;
 
     /// <summary>Other libraries would show an unread request as part of the leader's ID. A leader that has read it has raised the version.</summary>
     private async Task WithdrawAsync(Znode before)

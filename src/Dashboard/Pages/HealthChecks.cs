@@ -70,11 +70,15 @@ internal sealed class HealthChecks(
             return null;
 
         (IReadOnlyList<FailureReport> failures, IReadOnlyList<PartitionerDescription> partitioners) = scans.WorkOf(scan);
+        Finding[] waits = [.. partitioners.Select(WorkFindings.Stuck).OfType<Finding>()];
         return new(
             scan.IsComplete ? WorkFindings.Summary(partitioners) : "",
-            [.. WorkFindings.Failing(failures.Where(static report => !report.IsElection)), .. partitioners.Select(WorkFindings.Stuck).OfType<Finding>()],
+            [.. WorkFindings.Failing(failures.Where(static report => !report.IsElection))],
             scan.IsComplete,
-            Gaps(scan));
+            Gaps(scan))
+        {
+            Fact = waits is [] ? null : $"For over a minute: {WorkFindings.Some(waits.Select(static wait => $"{wait.Subject} has {wait.Message[..^1]}"))}.",
+        };
     }
 
     public async Task<AreaHealth?> ServicesAsync(ZnodePath root, CancellationToken cancellationToken) =>

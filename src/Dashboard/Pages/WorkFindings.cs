@@ -26,13 +26,13 @@ internal static class WorkFindings
             Since = failures.Min(static failure => failure.Since),
         };
 
-    /// <summary>Only a long wait is a problem. Partitions briefly wait or have no owner in every deployment.</summary>
+    /// <summary>Describes long waits. They are only a note, because healthy work can take minutes to finish its batch in a rebalance.</summary>
     public static Finding? Stuck(PartitionerDescription partitioner)
     {
         PartitionDescription[] stuck =
             [.. partitioner.Partitions.Where(static one => one.State == PartitionStatus.Waiting && DateTimeOffset.UtcNow - one.Since >= HealthChecks.LongWait)];
         string text = $"{Count(stuck.Length, "partition")} waiting for the work on {Some(stuck.Select(static one => one.Owner ?? ""))} to stop.";
-        return stuck.Length == 0 ? null : new(Severity.Warning, "partitions", text, "")
+        return stuck.Length == 0 ? null : new(Severity.Note, "partitions", text, "")
         {
             Subject = partitioner.Path.Value,
             Path = partitioner.Path.Value,

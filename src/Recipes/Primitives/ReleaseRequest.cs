@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// <summary>
 /// The holder's side of Curator's revocation, in which another client sets the znode's data to <c>__REVOKE__</c>. The watch starts when the
 /// token is first read. No request is missed, because the data stays until the holder reads it. The holder then writes its identity back,
-/// so that other clients can still read it.
+/// so that other clients can still read it. It answers a write of its unchanged data in the same way, which shows that it is running.
 /// </summary>
 internal sealed class ReleaseRequest(RecipeContext context, Contender contender) : IDisposable
 {
@@ -19,6 +19,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     private readonly Lock _gate = new();
     private IDisposable? _watch;
     private bool _stopped;
+    private int _restoredVersion;
 
     /// <summary>Canceled when a client requests the release. The first read starts the watch.</summary>
     public CancellationToken Token
@@ -76,11 +77,20 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
 
     private void OnView(ZnodeView view)
     {
-        if (view.Current is not { } znode || !znode.Data.Span.StartsWith(Signal.Span))
+        if (view.Current is not { } znode)
             return;
 
-        context.Logger.ReleaseRequested(contender.Path);
-        _ = _asked.CancelAsync();
+        if (znode.Data.Span.StartsWith(Signal.Span))
+        {
+            context.Logger.ReleaseRequested(contender.Path);
+            _ = _asked.CancelAsync();
+        }
+        else if (znode.Stat.Version <= _restoredVersion || !znode.Data.Span.SequenceEqual(contender.Data.Span))
+        {
+            return;
+        }
+
+        _restoredVersion = znode.Stat.Version + 1;
         _ = RestoreAsync(znode.Stat.Version);
     }
 

@@ -51,6 +51,21 @@ public sealed class OverviewTests
     }
 
     [Fact]
+    public async Task A_long_rebalance_is_a_fact_and_no_problem()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
+        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await site.CreateAsync($"/workers/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+        await site.QueueAsync("/workers/partitions/a", "web-1");
+        await site.QueueAsync("/workers/partitions/a", "web-2");
+
+        JsonNode overview = await site.ViewAsync(
+            "overview", static data => data.ToJsonString().Contains("for the work on web-1 to stop", StringComparison.Ordinal));
+
+        Assert.All(Areas(overview), static area => Assert.Empty(Problems(area)));
+    }
+
+    [Fact]
     public async Task The_overview_lists_the_checks_that_could_not_run()
     {
         await using Site site = await Site.StartAsync();
