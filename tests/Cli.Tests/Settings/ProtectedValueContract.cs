@@ -39,9 +39,6 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         ($$"""{{Tenant}}; protect Tenants/0/Key; {{Tenant}}; import {"Tenants":[{"Key":"hunter2"},{"Key":"new"}]}""", null),
     ];
 
-    /// <summary>The directory of the kept ACLs, if the root has its own ACL.</summary>
-    private string KeptAcls => inherits ? "/config/:config-history/acls" : "/:config-history/acls-config";
-
     public static TheoryData<WriterKind> Writers => [.. Enum.GetValues<WriterKind>()];
 
     public static TheoryData<WriterKind, string, string?> Cases =>
@@ -108,8 +105,11 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
     {
         await using ProtectedRoot root = await CreateAsync(writer, Shared);
         await PlayAsync(root, Section);
-        await root.Ann.CreateOrSetAsync(KeptAcls, "");
-        await root.Ann.SetAclAsync(KeptAcls, Acl.ReadOnly);
+        foreach (string directory in (string[])["/config/:config-history/acls", "/:config-history/acls-config"])
+        {
+            await root.Ann.CreateOrSetAsync(directory, "");
+            await root.Ann.SetAclAsync(directory, Acl.ReadOnly);
+        }
 
         AssertWarns("ACL of /config/Secrets could not be kept", await root.RunAsync("rm Secrets:Db"));
 

@@ -83,13 +83,31 @@ public sealed class KeptAclTests : HostFixture
         Assert.Empty((await writer.SetAsync("Own", "2")).Warnings);
         Assert.Equal(own, (await Writer.GetAclAsync("/config/Own")).Entries);
 
-        await writer.RemoveAsync("Own");
+        long removal = (await writer.RemoveAsync("Own")).Revision!.Value;
         await writer.RemoveAsync("Narrow");
         await Writer.SetAclAsync("/config", [.. Secret, new(Permissions.Read, "ip", "192.0.2.2")]);
 
         Assert.Equal(ErrorCode.InvalidAcl, (await Assert.ThrowsAsync<CoordinationException>(() => writer.SetAsync("Own", "3"))).Code);
         await writer.SetAsync("Narrow", "3");
         Assert.Equal(Secret, (await Writer.GetAclAsync("/config/Narrow")).Entries);
+
+        // A rollback has the same ACL from the history.
+        Assert.Empty((await writer.CommitAsync(await writer.PlanRollbackAsync(removal - 1))).Warnings);
+        Assert.Equal(own, (await Writer.GetAclAsync("/config/Own")).Entries);
+    }
+
+    [Fact]
+    public async Task A_writer_that_may_not_write_beside_the_root_keeps_the_ACL_inside_it()
+    {
+        var writer = new ConfigurationWriter(Writer, "/config");
+        await writer.SetAsync("Password", "1");
+        await Writer.SetAclAsync("/config/Password", Secret);
+        await Writer.SetAclAsync("/:config-history", Acl.ReadOnly);
+
+        Assert.Empty((await writer.RemoveAsync("Password")).Warnings);
+        await writer.SetAsync("Password", "2");
+
+        Assert.Equal(Secret, (await Writer.GetAclAsync("/config/Password")).Entries);
     }
 
     [Theory]

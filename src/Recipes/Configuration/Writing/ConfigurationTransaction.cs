@@ -261,7 +261,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         if (index < change.Count || (IsConflict(failed.Error) && failed.Error != ErrorCode.NotEmpty))
             throw Failure(failed.Error, steps[index].Path);
 
-        Kept.Abandon($"The server rejected {steps[index].Path}: {failed.Error}.");
+        await Kept.AvoidAsync(steps[index].Path, failed.Error, cancellationToken);
         return await SendAsync(change, revision, cancellationToken);
     }
 

@@ -9,6 +9,7 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
     private readonly ZnodePath[] _directories = KeptAclPaths.DirectoriesOf(stored.Root);
     private readonly List<TransactionStep> _steps = [];
     private readonly List<ZnodePath> _kept = [];
+    private readonly Dictionary<string, IReadOnlyList<Acl>> _added = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The operations to commit with the change.</summary>
     public IReadOnlyList<TransactionStep> Steps => _steps;
@@ -32,7 +33,8 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
         EffectiveAcl? kept = (await FindAllAsync(key, cancellationToken)).FirstOrDefault();
         return kept is not { IsUnreadable: true } ? kept : throw new CoordinationException(
             ErrorCode.NoAuth,
-            $"You have no permission to use '{InstanceReport.Clean(key)}', whose ACL is kept in {kept.Owner}. Nothing was changed.",
+            $"You have no permission to use '{InstanceReport.Clean(key)}', whose ACL is kept in {kept.Owner}. Nothing was changed. "
+            + "If the key needs no protection, ask an administrator to delete that znode.",
             kept.Owner);
     }
 
@@ -40,31 +42,39 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
     public async Task PrepareAsync(ConfigurationPlan plan, CancellationToken cancellationToken)
     {
         List<string> returned = [];
-        Dictionary<string, IReadOnlyList<Acl>> added = new(StringComparer.OrdinalIgnoreCase);
         foreach (TransactionStep step in plan.Steps.Where(step => step.Path != stored.Root))
         {
             if (step.Type == OpCode.Create && await FindAsync(KeyOf(step.Path), cancellationToken) is { } used)
             {
                 returned.Add(KeyOf(step.Path));
-                await CheckAddedPermissionsAsync(step.Path, used, cancellationToken);
+                await CheckAddedPermissionsAsync(step.Path, used, plan.Contents.GetValueOrDefault(step.Path)?.Acl ?? [], cancellationToken);
             }
             else if (step.Type == OpCode.Delete && await GetAclToKeepAsync(step.Path, cancellationToken) is { } acl)
             {
-                added[KeyOf(step.Path)] = acl;
+                _added[KeyOf(step.Path)] = acl;
                 _kept.Add(step.Path);
             }
         }
 
-        await LoadAsync(added.Keys, cancellationToken);
-        foreach (string key in returned.Union(added.Keys, StringComparer.OrdinalIgnoreCase))
+        await LoadAsync(_added.Keys, cancellationToken);
+        foreach (string key in returned.Union(_added.Keys, StringComparer.OrdinalIgnoreCase))
             _steps.AddRange(from old in await FindAllAsync(key, cancellationToken) select new TransactionStep(OpCode.Delete, old.Owner, Version: -1));
-        if (added.Count == 0)
-            return;
+        if (_added.Count > 0)
+            await AddAsync(await ChooseDirectoryAsync(cancellationToken), cancellationToken);
+    }
 
-        ZnodePath directory = await ChooseDirectoryAsync(cancellationToken);
-        _steps.AddRange(added.Select(pair => new TransactionStep(OpCode.Create, directory / KeptAclPaths.NameOf(pair.Key), Acl: pair.Value)));
-        if (!await ExistsAsync(directory, cancellationToken))
-            await AddDirectoryAsync(directory, cancellationToken);
+    /// <summary>Changes <see cref="Steps"/> after the server has rejected one. A writer that is confined to the root keeps the ACLs there.</summary>
+    public async Task AvoidAsync(ZnodePath rejected, ErrorCode error, CancellationToken cancellationToken)
+    {
+        if (rejected.IsAtOrBelow(stored.Root))
+        {
+            Abandon($"The server rejected {rejected}: {error}.");
+            return;
+        }
+
+        _steps.RemoveAll(step => step.Type == OpCode.Create || !step.Path.IsAtOrBelow(stored.Root));
+        if (_added.Count > 0)
+            await AddAsync(_directories[0], cancellationToken);
     }
 
     /// <summary>Lets the change proceed without <see cref="Steps"/>, because it must always be possible to remove a secret.</summary>
@@ -111,22 +121,26 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
         return null;
     }
 
-    private async Task CheckAddedPermissionsAsync(ZnodePath path, EffectiveAcl kept, CancellationToken cancellationToken)
+    /// <param name="restored">The ACL from the history, if the change restores the znode.</param>
+    private async Task CheckAddedPermissionsAsync(ZnodePath path, EffectiveAcl kept, IReadOnlyList<Acl> restored, CancellationToken cancellationToken)
     {
         IReadOnlyList<Acl> acl = await tree.GetStoredAsync(path, cancellationToken) ?? kept.Entries;
         IReadOnlyList<Acl> section = (await tree.GetEffectiveAsync(path.Parent, cancellationToken)).Entries;
-        if (!acl.All(entry => Grants(section, entry)) && !await IsGuardedLikeRootAsync(kept.Owner.Parent, cancellationToken))
+        Acl[] added = [.. acl.Where(entry => !Grants(section, entry) && !Grants(restored, entry))];
+        bool isUnverified = added.Length > 0 && !await IsGuardedLikeRootAsync(kept.Owner.Parent, cancellationToken);
+        bool admitsOutsider = AclLookup.Exposes([.. added.Select(static entry => entry with { Permissions = Permissions.Read })], section);
+        if (isUnverified && admitsOutsider)
         {
             throw new CoordinationException(
                 ErrorCode.InvalidAcl,
-                $"The ACL that was kept for {path} grants more than its parent's, and was not stored under the current ACL of {stored.Root}. "
+                $"The ACL that was kept for {path} admits a client that may not read its parent, and may be outdated or another client's. "
                 + $"Nothing was changed. Correct the ACL of {kept.Owner}, or create {path} with the ACL that it should have.",
                 kept.Owner);
         }
 
         IReadOnlyList<Acl> parent = await tree.GetStoredAsync(path.Parent, cancellationToken) ?? Acl.Open;
-        if (AclLookup.Exposes(acl, parent) && !await tree.ServersInheritAsync(cancellationToken))
-            warnings.Add($"The ACL that was kept for {path} admits readers that its parent does not. Check that znode's ACL.");
+        if (isUnverified || (AclLookup.Exposes(acl, parent) && !await tree.ServersInheritAsync(cancellationToken)))
+            warnings.Add($"The ACL that was kept for {path} grants more than its parent's. Check that znode's ACL.");
     }
 
     /// <summary>Beside a protected root, any client may be able to create the directory, and a recursive change of the root misses it.</summary>
@@ -134,6 +148,9 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
     {
         if (directory.IsAtOrBelow(stored.Root) || await tree.GetStoredAsync(stored.Root, cancellationToken) is not { } root || AclTree.IsOpen(root))
             return true;
+
+        if (await tree.GetStoredAsync(directory, cancellationToken) is [])
+            return false;
 
         ZnodeAcl guard = await client.GetAclAsync(directory, cancellationToken);
         return guard.Stat.Aversion == 0 && !AclTree.IsMasked(root) && guard.Entries.ToHashSet().SetEquals(HistoryPlacement.ForRevisions(root));
@@ -147,8 +164,12 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
         return isInside ? _directories[0] : _directories[^1];
     }
 
-    private async Task AddDirectoryAsync(ZnodePath directory, CancellationToken cancellationToken)
+    private async Task AddAsync(ZnodePath directory, CancellationToken cancellationToken)
     {
+        _steps.AddRange(_added.Select(pair => new TransactionStep(OpCode.Create, directory / KeptAclPaths.NameOf(pair.Key), Acl: pair.Value)));
+        if (await ExistsAsync(directory, cancellationToken))
+            return;
+
         IReadOnlyList<Acl> root = await tree.GetStoredAsync(stored.Root, cancellationToken) ?? Acl.Open;
         IReadOnlyList<Acl> acl = AclTree.IsOpen(root) || await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : HistoryPlacement.ForRevisions(root);
         _steps.Insert(0, new(OpCode.Create, directory, Acl: acl));
