@@ -45,7 +45,6 @@ public sealed class LocalDeadlineTests
     /// Shows that the test can fail: a deadline counted from the last response expires after the other client acquires the lock.
     /// </summary>
     [Fact]
-    [Trait("Category", "Safety")]
     public async Task The_test_detects_a_faulty_lock_holder_that_counts_its_session_timeout_from_the_last_response()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);

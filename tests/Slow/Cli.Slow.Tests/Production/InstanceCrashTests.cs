@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-[Trait("Category", "Safety")]
 [Collection(nameof(Exclusive))]
 public sealed class InstanceCrashTests
 {
