@@ -52,11 +52,12 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     /// <summary>Returns the time after which the next step is due even if nothing changes.</summary>
     private async Task<TimeSpan> StepAsync(PartitionState state, CancellationToken stop)
     {
-        if (Interlocked.Exchange(ref _isQuotaFull, false))
+        bool isQuotaFull = Interlocked.Exchange(ref _isQuotaFull, false);
+        if (isQuotaFull)
             MakeRoomForLocks(state.View);
         try
         {
-            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
+            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, isQuotaFull, stop) : AssignAsync(state.View, state.Set, stop));
         }
         catch (Exception e) when (RetryRules.IsTransient(e))
         {
@@ -113,12 +114,14 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         ? Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0))
         : TimeSpan.Zero;
 
-    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)
+    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, bool isQuotaFull, CancellationToken stop)
     {
         await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), stop);
-        if (state.View is { UsesHashing: true, Assignment.Shares.Length: > 0 })
+        if ((state.View.UsesHashing || isQuotaFull) && state.View.Assignment is { Shares.Length: > 0 })
             await _store.ClearAsync(state.View, stop);
         await reference.RemoveAsync(stop);
+        if (isQuotaFull)
+            await reference.FreeParentsAsync(stop);
         if (_store.BreaksConnection)
             return Timeout.InfiniteTimeSpan;
 

@@ -37,6 +37,11 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         {
             // An earlier call created it, before the view had the container or before a lost reply.
         }
+        catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
+        {
+            await FreeParentsAsync(cancellationToken);
+            throw;
+        }
 
         _container = view.Created;
     }
@@ -50,6 +55,23 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         _path = null;
         _container = null;
         await DeleteAsync(path).WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Tries to free the quota of the empty containers. The server takes minutes, and keeps one that never had a child.</summary>
+    public async Task FreeParentsAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (ZnodePath path in (ZnodePath[])[assignment, assignment.Parent])
+            {
+                if (await client.ExistsAsync(path, cancellationToken) is { DataLength: 0, NumChildren: 0, EphemeralOwner: 0 } stat)
+                    await client.BeginTransaction().Delete(path, stat.Version).CommitAsync(cancellationToken);
+            }
+        }
+        catch (AccessDeniedException)
+        {
+            // Such a znode is not this member's.
+        }
     }
 
     private async Task DeleteAsync(ZnodePath path)

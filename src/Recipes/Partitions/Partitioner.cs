@@ -65,7 +65,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
 
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
             await member.DisposeAsync();
-            await context.Cleanups.WaitAsync(reference.RemoveAsync(CancellationToken.None));
+            await context.Cleanups.WaitAsync(reference.RemoveAsync(CancellationToken.None), context.Client.Session.Lost);
             await stopped;
         }
     }

@@ -47,13 +47,16 @@ public sealed class PartitionFallbackTests
         Assert.Empty(group.Interrupted);
     }
 
-    [Fact]
-    public async Task The_assignment_is_cleared_if_it_leaves_no_room_for_the_locks()
+    [Theory]
+    [InlineData(PartitionInstances.Assignment, true)]
+    [InlineData("/work/assignment", false)]
+    public async Task The_assignment_is_cleared_if_it_leaves_no_room_for_the_locks(string obstacle, bool limitsBytes)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
         client.Before = (operation, path, _) =>
-            operation == "create" && path.IsAtOrBelow("/work/partitions") && fixture.Tree.Find(PartitionInstances.Assignment) is { Data.IsEmpty: false }
+            operation == "create" && path.IsAtOrBelow("/work/partitions")
+            && fixture.Tree.Find(obstacle) is { } znode && !(limitsBytes && znode.Data.IsEmpty)
                 ? throw new CoordinationException(ErrorCode.QuotaExceeded, "Full.")
                 : Task.CompletedTask;
         await using PartitionInstances group = new();
