@@ -54,7 +54,7 @@ internal sealed class HandoverCommand : CliCommand
         }
         catch (RequestRejectedException e)
         {
-            throw new CliException(ExitCodes.Conflict, e.Message, e);
+            throw new CliException(e.Status == LeaderHandover.MovedToFailingStatus ? ExitCodes.CheckFailed : ExitCodes.Conflict, e.Message, e);
         }
         catch (Exception e) when (handover.IsRequested && e is ConnectionUnavailableException or SessionLostException or OperationCanceledException)
         {

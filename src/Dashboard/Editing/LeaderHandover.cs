@@ -10,6 +10,8 @@ namespace Coordination.Dashboard;
 /// <param name="isElection">Tells an election from a lock, which can have the same znodes.</param>
 internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path, Func<LockDescription, bool> isElection)
 {
+    public const int MovedToFailingStatus = 424;
+
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
@@ -142,7 +144,8 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
     }
 
     private LockContender RequireNoFailure(LockContender next) => _failures.Any(report => report.Path == path && report.SessionId == next.SessionId)
-        ? throw Conflict($"The leader has moved, but the service has been failing on {NameOf(next)}, which now leads {path}. Check its log.")
+        ? throw new RequestRejectedException(
+            MovedToFailingStatus, $"The leader has moved, but the service has been failing on {NameOf(next)}, which now leads {path}. Check its log.")
         : next;
 
     /// <summary>Other libraries would show an unread request as part of the leader's ID. A leader that has read it has raised the version.</summary>

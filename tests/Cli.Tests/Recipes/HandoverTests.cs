@@ -89,7 +89,7 @@ public sealed class HandoverTests : IAsyncLifetime
         CancellationToken endRequested = term.EndRequestedToken;
         CommandResult result = await handover;
 
-        Assert.Equal(isFailing ? ExitCodes.Conflict : ExitCodes.Success, result.ExitCode);
+        Assert.Equal(isFailing ? ExitCodes.CheckFailed : ExitCodes.Success, result.ExitCode);
         Assert.Contains(isFailing ? "failing on web-3" : "The new leader is web-3", result.Output + result.Error, StringComparison.Ordinal);
         Assert.Equal((2, false), ((await _tool.Client.ExistsAsync(term.HolderPath!.Value))!.Value.Version, endRequested.IsCancellationRequested));
     }
