@@ -18,22 +18,14 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
-    private readonly AssignmentStore _store = new(context.Client, group, reference);
+    private readonly AssignmentStore _store = new(context.Client, group, member.Id, reference);
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
-    private bool _isQuotaFull;
 
     public void Update(PartitionState state)
     {
         _state = state;
-        Wake();
-    }
-
-    /// <summary>Reports that a quota has refused a partition's lock. The assignment must not take the bytes that the locks need.</summary>
-    public void OnQuotaFull()
-    {
-        Volatile.Write(ref _isQuotaFull, true);
         Wake();
     }
 
@@ -52,12 +44,9 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     /// <summary>Returns the time after which the next step is due even if nothing changes.</summary>
     private async Task<TimeSpan> StepAsync(PartitionState state, CancellationToken stop)
     {
-        bool isQuotaFull = Interlocked.Exchange(ref _isQuotaFull, false);
-        if (isQuotaFull)
-            MakeRoomForLocks(state.View);
         try
         {
-            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, isQuotaFull, stop) : AssignAsync(state.View, state.Set, stop));
+            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
         }
         catch (Exception e) when (RetryRules.IsTransient(e))
         {
@@ -65,26 +54,16 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         }
     }
 
-    private void MakeRoomForLocks(PartitionGroupView view)
-    {
-        if (_refusedAt is null && view.Assignment is { Shares.Length: > 0 } stored)
-        {
-            _store.Reject(stored);
-            context.Logger.AssignmentRefused(_store.Path, "a quota leaves no room for the partitions' locks. Delete data, or raise the quota");
-        }
-
-        // This also postpones the next probe for as long as locks are refused.
-        _refusedAt = context.Time.GetTimestamp();
-    }
-
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
         await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, stop);
         bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id);
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
-        if (takesPart && await _store.RetainAsync(announced, stop) is { } reason)
+        bool isOutdated = takesPart && announced.Correction(set) is not null;
+        bool needsZnode = !announced.UsesHashing && (isOutdated || view.IsStored);
+        if (takesPart && await _store.RetainAsync(view, needsZnode, stop) is { } reason)
             return BeginHashing(reason);
-        if (!takesPart || announced.Correction(set) is null)
+        if (!isOutdated)
         {
             _outdatedAt = null;
             return Timeout.InfiniteTimeSpan;
@@ -107,21 +86,22 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         return TimeSpan.Zero;
     }
 
-    /// <summary>
-    /// Staggers the members, so that usually only the first uploads the assignment. A member whose set is missing cannot rely on another.
-    /// </summary>
-    private TimeSpan DelayOf(PartitionGroupView view, PartitionSet set) => view.Assignment!.Covers(set.Digest)
-        ? Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0))
-        : TimeSpan.Zero;
+    /// <summary>Staggers the members, so that usually only the first uploads the assignment.</summary>
+    private TimeSpan DelayOf(PartitionGroupView view, PartitionSet set)
+    {
+        if (view.Assignment!.Covers(set.Digest))
+            return Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0));
 
-    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, bool isQuotaFull, CancellationToken stop)
+        // A member whose set is missing cannot rely on another, but an older member may remember a deleted assignment.
+        return view is { IsStored: false, Assignment.Shares: [] } && view.Oldest != member.Id ? 5 * Stagger : TimeSpan.Zero;
+    }
+
+    private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)
     {
         await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), stop);
-        if ((state.View.UsesHashing || isQuotaFull) && state.View.Assignment is { Shares.Length: > 0 })
+        if (state.View.UsesHashing && state.View.Assignment is { Shares.Length: > 0 })
             await _store.ClearAsync(state.View, stop);
         await reference.RemoveAsync(stop);
-        if (isQuotaFull)
-            await reference.FreeParentsAsync(stop);
         if (_store.BreaksConnection)
             return Timeout.InfiniteTimeSpan;
 

@@ -17,13 +17,25 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     private long? _container;
     private int _count;
 
+    public static bool IsName(string name) => name.Split('.') is [var id, _] && Guid.TryParse(id, out _);
+
+    /// <summary>Tries to free the quota of an empty container. The server takes minutes, and keeps one that never had a child.</summary>
+    /// <returns>False if the znode is in use.</returns>
+    public static async Task<bool> FreeAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        ZnodeStat? stat = await client.ExistsAsync(path, cancellationToken);
+        return stat is { DataLength: 0, NumChildren: 0, EphemeralOwner: 0 } empty
+            ? (await client.BeginTransaction().Delete(path, empty.Version).CommitAsync(cancellationToken)).Error != ErrorCode.NotEmpty
+            : stat is null;
+    }
+
     /// <summary>Creates the child and its parents, unless this session has done so since the view's container was created.</summary>
     public async Task AddAsync(PartitionGroupView view, CancellationToken cancellationToken)
     {
         long session = client.Session.Id;
         if (_session != session)
             await RemoveAsync(cancellationToken);
-        if (_container == view.Created)
+        if (view.Created != 0 && _container == view.Created)
             return;
 
         // Each child has a new name, because the deletion of the previous one can still be pending.
@@ -39,7 +51,11 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
         {
-            await FreeParentsAsync(cancellationToken);
+            // Another member's child is enough.
+            if (!await FreeAsync(client, assignment, cancellationToken))
+                return;
+
+            await FreeAsync(client, assignment.Parent, cancellationToken);
             throw;
         }
 
@@ -55,23 +71,6 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         _path = null;
         _container = null;
         await DeleteAsync(path).WaitAsync(cancellationToken);
-    }
-
-    /// <summary>Tries to free the quota of the empty containers. The server takes minutes, and keeps one that never had a child.</summary>
-    public async Task FreeParentsAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            foreach (ZnodePath path in (ZnodePath[])[assignment, assignment.Parent])
-            {
-                if (await client.ExistsAsync(path, cancellationToken) is { DataLength: 0, NumChildren: 0, EphemeralOwner: 0 } stat)
-                    await client.BeginTransaction().Delete(path, stat.Version).CommitAsync(cancellationToken);
-            }
-        }
-        catch (AccessDeniedException)
-        {
-            // Such a znode is not this member's.
-        }
     }
 
     private async Task DeleteAsync(ZnodePath path)

@@ -5,7 +5,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Writes a partitioner's assignment, and tells a refusal from a failure that a retry can overcome.</summary>
-internal sealed class AssignmentStore(ICoordinationClient client, Group group, AssignmentReference reference)
+internal sealed class AssignmentStore(ICoordinationClient client, Group group, string member, AssignmentReference reference)
 {
     // A server closes the connection without a reply if a request exceeds its jute.maxbuffer.
     private const int LostRepliesAsEvidence = 3;
@@ -13,6 +13,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     private const int ReplyOverhead = 128;
 
     private ReadOnlyMemory<byte> _latest;
+    private ReadOnlyMemory<byte> _announced;
     private (int Version, int Count) _lostReplies;
 
     public ZnodePath Path { get; } = PartitionAssignment.PathOf(group.Path.Parent);
@@ -20,13 +21,13 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     /// <summary>Whether the write itself ends the connection. Another attempt would interrupt the application's requests.</summary>
     public bool BreaksConnection => _lostReplies.Count >= LostRepliesAsEvidence;
 
-    /// <summary>Keeps the assignment's znode in existence unless the group hashes.</summary>
+    /// <summary>Keeps the assignment's znode in existence while it is needed.</summary>
     /// <returns>The reason for a refusal, or null.</returns>
-    public async Task<string?> RetainAsync(PartitionGroupView view, CancellationToken cancellationToken)
+    public async Task<string?> RetainAsync(PartitionGroupView view, bool isNeeded, CancellationToken cancellationToken)
     {
         try
         {
-            await (view.UsesHashing ? reference.RemoveAsync(cancellationToken) : reference.AddAsync(view, cancellationToken));
+            await (isNeeded ? reference.AddAsync(view, cancellationToken) : reference.RemoveAsync(cancellationToken));
             return null;
         }
         catch (CoordinationException e) when (!RetryRules.IsWriteRejection(e) && ReasonFor(e) is { } reason)
@@ -43,7 +44,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         {
             // The view can have an assignment that is newer than its members, and correcting that one would undo a join.
             view = view with { Members = await ReadMembersAsync(cancellationToken) };
-            if (view.Correction(own) is { } next)
+            if (view.Members.ContainsKey(member) && view.Correction(own) is { } next)
                 await WriteAsync(next.ToBytes(), view.Version, cancellationToken);
             return null;
         }
@@ -64,8 +65,8 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         {
             // Other sets are not stored while the group hashes, so the refused data is then the best estimate of the size.
             view = view with { Members = await ReadMembersAsync(cancellationToken) };
-            PartitionAssignment alone = PartitionAssignment.None with { Shares = [new(Guid.Empty.ToString(), [own.Digest], own.Keys)] };
-            ReadOnlyMemory<byte> data = view.HasUnequalSets ? _latest : alone.ToBytes();
+            Dictionary<string, string> equal = view.Members.Keys.ToDictionary(static id => id, _ => own.Digest, StringComparer.Ordinal);
+            ReadOnlyMemory<byte> data = view.HasUnequalSets ? _latest : PartitionAssignor.Next(PartitionAssignment.None, equal, own).ToBytes();
             if (!FitsInReply(data))
                 return false;
 
@@ -78,9 +79,6 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         }
     }
 
-    /// <summary>Remembers an assignment that was stored, but left no room for the locks.</summary>
-    public void Reject(PartitionAssignment assignment) => _latest = assignment.ToBytes();
-
     /// <summary>Tries once to free the assignment's bytes.</summary>
     public async Task ClearAsync(PartitionGroupView view, CancellationToken cancellationToken) =>
         await client.BeginTransaction().Set(Path, default, view.Version).CommitAsync(cancellationToken);
@@ -92,7 +90,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     {
         OutcomeUnknownException when BreaksConnection =>
             Invariant($"the server closes the connection on its {_latest.Length} bytes. Raise jute.maxbuffer, and restart this instance"),
-        { Code: ErrorCode.NoAuth } => "access is denied. Grant permission to write that znode, and to create it and its children",
+        { Code: ErrorCode.NoAuth } => "access is denied. Grant permission to write that znode and the members' znodes, and to create it and its children",
         { Code: ErrorCode.QuotaExceeded } => "it would exceed a quota. Delete data, or raise the quota",
         { Code: ErrorCode.NoChildrenForEphemerals } => "an ephemeral znode is in the way. Give that znode another name",
         { Code: ErrorCode.NotReadOnly } => "the servers' memory is full. Delete data, or give them more memory",
@@ -101,9 +99,16 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         _ => null,
     };
 
-    private async Task<ImmutableDictionary<string, string>> ReadMembersAsync(CancellationToken cancellationToken) =>
-        (await group.GetMembersAsync(cancellationToken)).ToImmutableDictionary(
-            static member => member.Id, static member => PartitionMember.DigestIn(member.Data.Span), StringComparer.Ordinal);
+    private async Task<ImmutableDictionary<string, string>> ReadMembersAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<GroupMember> members = await group.GetMembersAsync(cancellationToken);
+        _announced = members.FirstOrDefault(other => other.Id == member)?.Data ?? _announced;
+        return members.ToImmutableDictionary(static other => other.Id, static other => PartitionMember.DigestIn(other.Data.Span), StringComparer.Ordinal);
+    }
+
+    /// <summary>Also rewrites the member's znode, whose zxid proves the write after the assignment has been deleted.</summary>
+    private IZnodeTransaction BeginWrite(ReadOnlyMemory<byte> data, int? version) =>
+        client.BeginTransaction().Set(group.Path / member, _announced).Set(Path, data, version);
 
     private async Task WriteAsync(ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken)
     {
@@ -119,7 +124,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         try
         {
             // Unlike a plain write with a version, a transaction is not sent again by the client.
-            TransactionOutcome outcome = await client.BeginTransaction().Set(Path, data, version).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await BeginWrite(data, version).CommitAsync(cancellationToken);
             if (outcome.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode))
                 throw new CoordinationException(outcome.Error, $"Cannot write {Path}: {outcome.Error}.", Path);
         }
@@ -130,7 +135,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         }
     }
 
-    /// <summary>Sends the write in a transaction whose second operation always fails.</summary>
+    /// <summary>Sends the write in a transaction whose last operation always fails.</summary>
     private async Task<bool> PassesAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
-        await client.BeginTransaction().Set(Path, data).Check(Path, int.MaxValue).CommitAsync(cancellationToken) is { FailedIndex: 1 };
+        await BeginWrite(data, version: null).Check(Path, int.MaxValue).CommitAsync(cancellationToken) is { FailedIndex: 2 };
 }

@@ -14,6 +14,21 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
 {
     public const string GroupName = "members";
 
+    /// <summary>The ID of the member that joined first.</summary>
+    public string? Oldest { get; init; }
+
+    /// <summary>The zxid that stored the assignment.</summary>
+    public long Written { get; init; }
+
+    /// <summary>The zxid of the last update of a member's znode. Every write of the assignment includes one.</summary>
+    public long MemberUpdated { get; init; }
+
+    /// <summary>Whether the assignment is only remembered, and another member may remember a different one.</summary>
+    public bool IsDoubtful { get; init; }
+
+    /// <summary>Whether the znode exists and has been written.</summary>
+    public bool IsStored => Version != 0;
+
     /// <summary>Whether the whole group ignores the stored assignment, and uses the rendezvous hash.</summary>
     public bool UsesHashing => Members.Values.Any(PartitionMember.IsHashing);
 
@@ -26,10 +41,22 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     {
         ZnodePath path = PartitionAssignment.PathOf(group.Path.Parent);
         return context.KeepWatching(group.Path, group.Observe(() => new Builder(group.Path)), interrupted)
-            .Concat(Observable.Throw<ImmutableDictionary<string, string>>(new ObjectDisposedException(nameof(ICoordinationClient))))
+            .Concat(Observable.Throw<PartitionGroupView>(new ObjectDisposedException(nameof(ICoordinationClient))))
             .CombineLatest(
                 context.KeepWatching(path, ObserveAssignment(context, path), interrupted),
-                static (members, stored) => stored with { Members = members });
+                static (members, stored) => stored with { Members = members.Members, Oldest = members.Oldest, MemberUpdated = members.MemberUpdated })
+            .Scan(static (previous, view) => view.After(previous));
+    }
+
+    /// <summary>Keeps a deleted assignment in effect. It is stored again only when the members change, so that a quota gets its room back.</summary>
+    public PartitionGroupView After(PartitionGroupView previous)
+    {
+        bool isDeleted = !IsStored && Assignment is { Shares: [] } && previous.Assignment is { Shares.Length: > 0 };
+        if (!isDeleted || UsesHashing)
+            return this;
+
+        bool isDoubtful = previous.IsDoubtful || Members != previous.Members || MemberUpdated > previous.Written;
+        return this with { Assignment = previous.Assignment, Written = previous.Written, IsDoubtful = isDoubtful };
     }
 
     /// <summary>Returns the assignment that should replace the stored one, or null if nothing needs to be written.</summary>
@@ -39,7 +66,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             return null;
 
         PartitionAssignment next = UsesHashing ? PartitionAssignment.None : PartitionAssignor.Next(Assignment, Members, own);
-        return next.IsSameAs(Assignment) ? null : next;
+        return next.IsSameAs(Assignment) && !IsDoubtful ? null : next;
     }
 
     /// <summary>A denied read is a value and no failure, because the group can hash without the assignment.</summary>
@@ -47,14 +74,15 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         .Defer(() => context.Client.Observe(path))
         .Where(static view => view.Freshness != Freshness.Suspended)
         .Select(static view => view.Current is { } znode
-            ? new PartitionGroupView([], PartitionAssignment.Read(znode.Data), znode.Stat.Version, znode.Stat.Czxid)
+            ? new PartitionGroupView([], PartitionAssignment.Read(znode.Data), znode.Stat.Version, znode.Stat.Czxid) { Written = znode.Stat.Mzxid }
             : new PartitionGroupView([], PartitionAssignment.None, Version: 0))
         .Catch(static (AccessDeniedException e) => Observable.Throw<PartitionGroupView>(e).Prepend(new([], Assignment: null, Version: 0)))
         .RetryWhen(failures => failures.SelectMany(failure => Observable.FromAsync(stop =>
             failure is AccessDeniedException ? Task.Delay(AssignmentKeeper.ProbeInterval, context.Time, stop) : Task.FromException(failure))));
 
-    private sealed class Builder(ZnodePath path) : SnapshotBuilder<ImmutableDictionary<string, string>>
+    private sealed class Builder(ZnodePath path) : SnapshotBuilder<PartitionGroupView>
     {
+        private readonly Dictionary<string, ZnodeStat> _stats = new(StringComparer.Ordinal);
         private ImmutableDictionary<string, string> _members = [];
 
         protected override bool Apply(TreeChange change)
@@ -62,13 +90,25 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             if (change.Path == path)
                 return false;
 
-            _members = change.After is { } znode && Group.IsMember(znode)
-                ? _members.SetItem(change.Path.Name, PartitionMember.DigestIn(znode.Data.Span))
-                : _members.Remove(change.Path.Name);
+            if (change.After is { } znode && Group.IsMember(znode))
+            {
+                _members = _members.SetItem(change.Path.Name, PartitionMember.DigestIn(znode.Data.Span));
+                _stats[change.Path.Name] = znode.Stat;
+            }
+            else
+            {
+                _members = _members.Remove(change.Path.Name);
+                _stats.Remove(change.Path.Name);
+            }
+
             return true;
         }
 
         // Keep the current members while disconnected. Even if they are stale, each partition's lock prevents two concurrent owners.
-        protected override ImmutableDictionary<string, string>? Build(Freshness freshness) => freshness == Freshness.Suspended ? null : _members;
+        protected override PartitionGroupView? Build(Freshness freshness) => freshness == Freshness.Suspended ? null : new(_members, Assignment: null, Version: 0)
+        {
+            Oldest = _stats.Keys.MinBy(id => _stats[id].Czxid),
+            MemberUpdated = _stats.Values.Where(static stat => stat.Version != 0).Select(static stat => stat.Mzxid).DefaultIfEmpty().Max(),
+        };
     }
 }

@@ -34,4 +34,9 @@ internal static partial class PartitionLog
         "The source of the partitions of {Path} has emitted no list in {Duration}, so this instance runs none. "
         + "Use a source that gives each subscriber the current list, such as a BehaviorSubject.")]
     public static partial void PartitionSourceSilent(this ILogger logger, ZnodePath path, TimeSpan duration);
+
+    [LoggerMessage(3419, LogLevel.Warning,
+        "Deleted {Path}, because a quota has no room for an instance or a partition's lock. The partitions keep their owners. "
+        + "Delete data, or raise the quota.")]
+    public static partial void AssignmentEvicted(this ILogger logger, ZnodePath path);
 }

@@ -6,8 +6,8 @@ namespace Coordination.Recipes;
 
 /// <summary>Runs the application's work under a partition's lock, and restarts it while the partition is assigned to this member.</summary>
 internal sealed class PartitionRunner(
-    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work, Action quotaFull,
-    FailureTracker failures)
+    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work,
+    AssignmentEviction eviction, FailureTracker failures)
 {
     private readonly LockOptions _lockOptions = new LockOptions { Identity = options.Identity, Policy = options.Policy }.AsPart();
     private readonly Backoff _restart = new(options.RestartDelay, options.MaxRestartDelay);
@@ -81,27 +81,14 @@ internal sealed class PartitionRunner(
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         using BackgroundLoop loop = context.Loop($"Acquiring a partition of {path}");
-        loop.Attempted = failure => failures.RecordAttempt(guard.Name, failure);
+        loop.Attempted = eviction.Watch(failure => failures.RecordAttempt(guard.Name, failure));
         try
         {
-            return await loop.RetryAsync(() => AcquireAsync(guard, cancellationToken), cancellationToken);
+            return (LockHandle)await loop.RetryAsync(() => guard.AcquireAsync(cancellationToken: cancellationToken).AsTask(), cancellationToken);
         }
         catch (ObjectDisposedException)
         {
             return null;
-        }
-    }
-
-    private async Task<LockHandle> AcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (LockHandle)await guard.AcquireAsync(cancellationToken: cancellationToken);
-        }
-        catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
-        {
-            quotaFull();
-            throw;
         }
     }
 }

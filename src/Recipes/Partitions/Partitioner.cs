@@ -35,14 +35,15 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         string identity = options.Identity ?? RecipeContext.DefaultIdentity;
         using var failures = new FailureTracker(context, RecipeNames.Partition, path, identity);
         void RecordJoin(Exception? failure) => failures.RecordAttempt(FailureTracker.AllPartitions, failure);
-        var member = new PartitionMember(context, _group, identity, RecordJoin);
+        var eviction = new AssignmentEviction(context, PartitionAssignment.PathOf(path));
+        var member = new PartitionMember(context, _group, identity, eviction.Watch(RecordJoin));
         var ownership = new PartitionOwnership(member.Id);
         var reference = new AssignmentReference(context.Client, PartitionAssignment.PathOf(path), member.Id);
         var keeper = new AssignmentKeeper(context, _group, member, reference);
-        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, keeper.OnQuotaFull, failures).RunAsync);
+        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, eviction, failures).RunAsync);
         using var hashing = new HashingReport(context, path);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task keeping = keeper.RunAsync(stop.Token);
+        Task keeping = Task.WhenAll(keeper.RunAsync(stop.Token), eviction.RunAsync(stop.Token));
         try
         {
             await context.StandByUnderBuildToolAsync(cancellationToken);

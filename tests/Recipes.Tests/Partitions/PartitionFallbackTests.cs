@@ -50,7 +50,7 @@ public sealed class PartitionFallbackTests
     [Theory]
     [InlineData(PartitionInstances.Assignment, true)]
     [InlineData("/work/assignment", false)]
-    public async Task The_assignment_is_cleared_if_it_leaves_no_room_for_the_locks(string obstacle, bool limitsBytes)
+    public async Task The_assignment_is_deleted_if_it_leaves_no_room_for_the_locks(string obstacle, bool limitsBytes)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -59,11 +59,27 @@ public sealed class PartitionFallbackTests
             && fixture.Tree.Find(obstacle) is { } znode && !(limitsBytes && znode.Data.IsEmpty)
                 ? throw new CoordinationException(ErrorCode.QuotaExceeded, "Full.")
                 : Task.CompletedTask;
-        await using PartitionInstances group = new();
+        var time = new ObservedTimeProvider();
+        await using PartitionInstances group = new(time);
         group.Start(client, Names);
 
-        await group.UntilCountsAsync(Names.Length);
-        Assert.Equal(1, group.CountOf(3411));
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => group.Owners.Count == Names.Length && group.CountOf(3419) > 0, "all partitions run");
+        Assert.Equal((1, 0), (group.CountOf(3419), group.CountOf(3411)));
+    }
+
+    [Theory]
+    [InlineData(7, false)]
+    [InlineData(8, true)]
+    public void A_deleted_assignment_is_stored_again_only_by_a_member_that_has_missed_a_write(long lastWrite, bool isStored)
+    {
+        var set = new PartitionSet(Names);
+        PartitionGroupView absent = new([new("a", set.Digest), new("b", set.Digest)], PartitionAssignment.None, Version: 0) { MemberUpdated = lastWrite };
+        PartitionGroupView seen = absent with { Assignment = absent.Correction(set), Version = 1, Written = 7 };
+
+        PartitionGroupView view = absent.After(absent.After(seen));
+
+        Assert.Same(seen.Assignment, view.Assignment);
+        Assert.Equal(isStored, view.Correction(set) is not null);
     }
 
     [Theory]
@@ -114,7 +130,8 @@ public sealed class PartitionFallbackTests
         var members = new Group(RecipeContext.Of(client), PartitionInstances.Members);
         PartitionGroupView view = await PartitionGroupView.Observe(RecipeContext.Of(client), members, static _ => { })
             .WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
-        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer"));
+        Assert.Equal(view.Written, view.MemberUpdated);
+        var store = new AssignmentStore(client, members, view.Oldest!, new(client, PartitionInstances.Assignment, "writer"));
 
         await store.CorrectAsync(view with { Members = view.Members.Remove(view.Members.Keys.First()) }, new(Names), CancellationToken.None);
         await store.CorrectAsync(view with { Assignment = PartitionAssignment.None, Version = 0 }, new(Names), CancellationToken.None);

@@ -28,18 +28,18 @@ internal sealed class PartitionInstances(TimeProvider? time = null) : IAsyncDisp
 
     public static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(static i => $"p{i}")];
 
-    public BehaviorSubject<string[]> Start(ICoordinationClient client, string[] names)
+    public BehaviorSubject<string[]> Start(ICoordinationClient client, string[] names, TimeProvider? clock = null)
     {
         var source = new BehaviorSubject<string[]>(names);
-        Start(client, source);
+        Start(client, source, clock);
         return source;
     }
 
-    public void Start(ICoordinationClient client, IObservable<string[]> source)
+    public void Start(ICoordinationClient client, IObservable<string[]> source, TimeProvider? clock = null)
     {
         int index = _instances.Count;
         var stop = new CancellationTokenSource();
-        var context = new RecipeContext(client, new FakeLogger(Log), RecipeMetrics.None, time ?? TimeProvider.System);
+        var context = new RecipeContext(client, new FakeLogger(Log), RecipeMetrics.None, clock ?? time ?? TimeProvider.System);
         var partitioner = new Partitioner(context, Path, source, new LockOptions());
         _instances.Add((stop, partitioner.RunAsync((partition, token) => WorkAsync(index, partition.Name, token), stop.Token)));
     }

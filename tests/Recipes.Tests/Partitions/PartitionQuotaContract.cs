@@ -1,0 +1,120 @@
+using Coordination.Client;
+using Coordination.Testing;
+using static System.FormattableString;
+using static Coordination.Recipes.Tests.PartitionInstances;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>Runs a group under a hard quota. The server must enforce quotas.</summary>
+public abstract class PartitionQuotaContract : IAsyncLifetime
+{
+    private const int Partitions = 12;
+
+    // The group's path, its two directories, and a lock and its holder for each partition.
+    private const int WithoutMembers = 3 + (2 * Partitions);
+    private const string Quota = "/zookeeper/quota/work";
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private CoordinationClient _client = null!;
+    private IAsyncDisposable _server = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        (_server, _client) = await StartAsync();
+        await _client.CreateAsync("/work");
+        await _client.CreateOrSetAsync($"{Quota}/zookeeper_limits", "count=-1,bytes=-1");
+        await _client.CreateOrSetAsync($"{Quota}/zookeeper_stats", "count=0,bytes=0");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        await _client.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(4)]
+    public async Task Instances_join_and_work_if_the_quota_has_room_for_their_znodes_and_locks(int spare)
+    {
+        await LimitAsync("count", WithoutMembers + 3 + spare);
+        var time = new ObservedTimeProvider();
+        await using PartitionInstances group = new(time);
+        for (int count = 1; count <= 3; count++)
+        {
+            group.Start(_client, Names(Partitions));
+            await AdvanceUntilAsync(time, async () => (await RecipeFixture.ChildrenAsync(_client, Members)).Count == count && group.Owners.Count == Partitions);
+        }
+
+        await group.RequestStopAsync(0);
+        await time.AdvanceUntilAsync(RetryDelay, () => group.Owners.Values.Count(static index => index > 0) == Partitions, "the others take over");
+    }
+
+    [Theory]
+    [InlineData("count")]
+    [InlineData("byte")]
+    public async Task A_quota_that_stays_full_interrupts_nothing_and_the_join_moves_one_share_when_there_is_room(string limit)
+    {
+        await using PartitionInstances group = new();
+        group.Start(_client, Names(Partitions));
+        group.Start(_client, Names(Partitions));
+        await group.UntilCountsAsync(6, 6);
+        group.Interrupted.Clear();
+        await LimitAsync(limit, 1);
+
+        // This clock stops before the join succeeds, so the new member cannot store an assignment before the others.
+        var time = new ObservedTimeProvider();
+        group.Start(_client, Names(Partitions), time);
+        await time.AdvanceToTimerAsync(RetryDelay);
+        await RecipeFixture.UntilAsync(async () => await _client.ExistsAsync("/work/assignment") is null, "the assignment is deleted");
+        await time.WaitForTimerAsync(RetryDelay);
+        await LimitAsync(limit, 100_000);
+        time.Advance(RetryDelay);
+
+        await group.UntilCountsAsync(4, 4, 4);
+        Assert.Equal((4, 0, 1), (group.Interrupted.Count, group.CountOf(3412), group.CountOf(3419)));
+    }
+
+    [Fact]
+    public async Task A_lock_that_the_quota_refuses_interrupts_no_other_partition()
+    {
+        await using PartitionInstances group = new();
+        group.Start(_client, Names(Partitions));
+        group.Start(_client, Names(Partitions));
+        await group.UntilCountsAsync(6, 6);
+        group.Interrupted.Clear();
+        await LimitAsync("count", 1);
+
+        await _client.DeleteAsync($"/work/partitions/p0/{(await RecipeFixture.ChildrenAsync(_client, "/work/partitions/p0"))[0]}");
+        await RecipeFixture.UntilAsync(async () => await _client.ExistsAsync("/work/assignment") is null, "the assignment is deleted");
+        await LimitAsync("count", 100);
+
+        await group.UntilAsync(() => group.Owners.Count == Partitions);
+        Assert.Equal(["p0"], group.Interrupted);
+    }
+
+    protected abstract Task<(IAsyncDisposable Server, CoordinationClient Client)> StartAsync();
+
+    private static Task AdvanceUntilAsync(ObservedTimeProvider time, Func<Task<bool>> condition) => RecipeFixture.UntilAsync(
+        () =>
+        {
+            time.Advance(RetryDelay);
+            return condition();
+        },
+        "every instance has joined, and every partition runs");
+
+    private async Task LimitAsync(string kind, int limit) =>
+        await _client.CreateOrSetAsync($"{Quota}/zookeeper_limits", Invariant($"count=-1,bytes=-1=;{kind}HardLimit={limit}"));
+}
+
+public sealed class PartitionQuotaOnEmbeddedServerTests : PartitionQuotaContract
+{
+    protected override async Task<(IAsyncDisposable Server, CoordinationClient Client)> StartAsync()
+    {
+        Server.EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
+        return (server, FrozenTime.CreateClient(server.ConnectionString));
+    }
+}
