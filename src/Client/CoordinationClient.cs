@@ -49,6 +49,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _probe = new(this, () => endpoint?.ConnectionString ?? _options.ConnectionString, _loop.Tls);
         Quorum = new(_loop, _options.QuorumConfirmationAge);
         _recovery = _options.RecoveryDirectory is null ? null : new(_options, services ?? new(), _loop, _log);
+        Session.RootView = new(this, access);
         if (_options.SharedServicesPath is { } shared)
         {
             string chroot = endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
@@ -78,6 +79,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
 
     /// <summary>Gets the number of guaranteed deletes that are still running in the background.</summary>
     public int PendingGuaranteedDeletes => _metrics.PendingDeletes;
+
+    /// <summary>Whether this client uses the session of another, without its chroot.</summary>
+    internal bool IsView => _lifetime.Owner is not null;
 
     internal ClientTime Time => _loop.Time;
 
@@ -204,6 +208,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         if (_lifetime.Owner is not null || !_lifetime.TryClose())
             return;
 
+        Session.RootView?._lifetime.TryClose();
         SharedServices?.View._lifetime.TryClose();
         _loop.BeginClose();
         _metrics.Dispose();

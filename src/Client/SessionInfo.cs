@@ -64,8 +64,17 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// <summary>Stored on the session for the same reason as <see cref="Chroot"/>.</summary>
     internal SharedServices? SharedServices { get; set; }
 
-    internal SessionInfo WithHistoryReset() =>
-        new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, Chroot = Chroot, SharedServices = SharedServices, HistoryWasReset = true };
+    /// <summary>A client of this session that has no chroot.</summary>
+    internal CoordinationClient? RootView { get; set; }
+
+    internal SessionInfo WithHistoryReset() => new(Id, Timeout, Server, _signal!, safeFor!)
+    {
+        Host = Host,
+        Chroot = Chroot,
+        SharedServices = SharedServices,
+        RootView = RootView,
+        HistoryWasReset = true,
+    };
 
     /// <summary>
     /// Cancels a token source when the session is lost. Unlike a callback on <see cref="Lost"/>, which waits for a thread pool thread, the

@@ -52,7 +52,8 @@ public static class ZnodeExtensions
         await client.SyncAsync(path, cancellationToken);
 
         // The session's chroot is known here, because the sync has connected the client.
-        ZnodePath onServer = ReferenceEquals(client, client.SharedServices?.Client) ? path : new PathMap(client.Session.Chroot).ToServer(path);
+        bool lacksChroot = client is CoordinationClient { IsView: true } || ReferenceEquals(client, client.SharedServices?.Client);
+        ZnodePath onServer = lacksChroot ? path : new PathMap(client.Session.Chroot).ToServer(path);
         if (onServer.IsAtOrBelow("/zookeeper"))
             throw new ArgumentException($"{onServer} belongs to the server and cannot be deleted.", nameof(path));
 

@@ -83,6 +83,7 @@ internal sealed class SessionPublisher
             Host = server.Host,
             Chroot = Chroot,
             SharedServices = _session.SharedServices,
+            RootView = _session.RootView,
             HistoryWasReset = !isNew && _session.HistoryWasReset,
         };
 

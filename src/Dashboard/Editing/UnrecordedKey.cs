@@ -13,24 +13,21 @@ internal static class UnrecordedKey
         ICoordinationClient client, ZnodePath root, ZnodePath path, CancellationToken cancellationToken)
     {
         var tree = new AclTree(client);
+        var finder = new KeptAclFinder(client, sections: null);
         for (; path != root && path.IsAtOrBelow(root) && await tree.GetStoredAsync(path, cancellationToken) is null; path = path.Parent)
         {
-            string name = KeptAclPaths.NameOf(path.Value[root.Value.Length..].TrimStart('/').Replace('/', ':'));
-            foreach (ZnodePath directory in KeptAclPaths.DirectoriesOf(root))
-            {
-                if (await tree.GetStoredAsync(directory / name, cancellationToken) is not null)
-                    throw Refusal(directory / name);
-            }
+            if ((await finder.FindAsync(new(path), cancellationToken)).Find(static kept => !kept.HasEnded) is { } kept)
+                throw Refusal(kept.Name);
         }
 
         if (await tree.GetStoredAsync(path, cancellationToken) is not { } acl || AclTree.IsOpen(acl))
             return null;
         if (await tree.ServersInheritAsync(cancellationToken))
             return Acl.Open;
-        return acl is [] || AclTree.IsMasked(acl) ? throw Refusal(path) : acl;
+        return acl is [] || AclTree.IsMasked(acl) ? throw Refusal(path.Value) : acl;
     }
 
-    private static RequestRejectedException Refusal(ZnodePath owner) => new(
+    private static RequestRejectedException Refusal(string owner) => new(
         StatusCodes.Status403Forbidden,
         $"The dashboard cannot give the new znode the ACL of {owner}. Nothing was written. Add the key as a client that may read the whole configuration.");
 }

@@ -20,7 +20,6 @@ internal sealed record WriteOutcome(bool IsRefused, string Message);
 internal sealed class ProtectedRoot : IAsyncDisposable
 {
     private readonly WriterKind _kind;
-    private readonly CoordinationClient _outsider;
     private HttpClient? _dashboard;
 
     public ProtectedRoot(string server, TimeProvider? clock, WriterKind kind)
@@ -30,13 +29,17 @@ internal sealed class ProtectedRoot : IAsyncDisposable
         Tool.Variables["COORDINATION_SERVER"] = server;
         (Tool.Variables["COORDINATION_USER"], Tool.Variables["COORDINATION_PASSWORD"]) = ("ann", "p");
         Ann = TestClient.Create(server, static options => options.Credentials.Add(CoordinationCredential.Digest("ann", "p")), clock);
-        _outsider = TestClient.Create(server, clock: clock);
+        Outsider = TestClient.Create(server, clock: clock);
         Writer = new(Ann, "/config");
     }
 
     public TestTool Tool { get; } = new();
 
     public CoordinationClient Ann { get; }
+
+    public CoordinationClient Outsider { get; }
+
+    public string Server => Tool.Variables["COORDINATION_SERVER"]!;
 
     public ConfigurationWriter Writer { get; }
 
@@ -60,7 +63,7 @@ internal sealed class ProtectedRoot : IAsyncDisposable
                 paths.Enqueue(path / name);
             try
             {
-                if (ZnodeData.Gunzip((await _outsider.TryGetAsync(path))!.Data).Span.IndexOf("hunter"u8) >= 0)
+                if (ZnodeData.Gunzip((await Outsider.TryGetAsync(path))!.Data).Span.IndexOf("hunter"u8) >= 0)
                     leaks.Add(path);
             }
             catch (AccessDeniedException)
@@ -94,7 +97,7 @@ internal sealed class ProtectedRoot : IAsyncDisposable
         _dashboard?.Dispose();
         await Tool.DisposeAsync();
         await Ann.DisposeAsync();
-        await _outsider.DisposeAsync();
+        await Outsider.DisposeAsync();
     }
 
     private static long Number(string text) => long.Parse(text, System.Globalization.CultureInfo.InvariantCulture);

@@ -26,7 +26,7 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         ("set Db:Password hunter1; protect Db/Password; rm Db:Password; set Db:Host db; set Db:Password hunter2", null),
         ($"{Section}; set Secrets:prod/db hunter2", "stored outside"),
         ($$$"""{{{Section}}}; import {"Secrets":{"https://db/":"hunter2"}}""", "stored outside"),
-        ($"{Section}; rm Secrets:Db; set secrets:prod/db hunter2", "stored outside"),
+        ($"{Section}; rm Secrets:Db; set secrets:prod/db hunter2", "stored outside the ACL of /config/secrets,"),
         ($"{Section}; set Secrets:prod/db --null; set Secrets:prod/db hunter2", "stored outside"),
         ($$$"""{{{Section}}}; import {"Secrets":{"Db":"\ufeffhunter2"}}""", "stored outside"),
         ($"{Section}; set Routes:a/b 1; protect :extra-keys; rm Routes:a/b; set Secrets:prod/db hunter2", null),
@@ -189,6 +189,93 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         await root.Writer.PurgeHistoryAsync();
 
         await PlayAsync(root, "protect Db; set Db:Password hunter1");
+
+        Assert.Empty(await root.FindLeaksAsync());
+    }
+
+    [Theory]
+    [InlineData("|/config|A:S:", "/config|/|A:S:")]
+    [InlineData("/config|/|A:S:", "|/config|A:S:")]
+    [InlineData("|/config|A:S:", "/config/A|/|S:")]
+    [InlineData("|/config|A:S:", "|/config/A|S:")]
+    [InlineData("|/config|A:S:", "|/config/A/S|")]
+    [InlineData("|/config/A|S:", "|/config|A:S:")]
+    [InlineData("/config/A|/|S:", "|/config|A:S:")]
+    public async Task A_kept_ACL_applies_through_any_chroot_and_root(string remover, string setter)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
+        await PlayAsync(root, "set A:Vat 1; set A:S:Db old; protect A/S");
+
+        await RunAsync(remover, "rm", "Db");
+        CommandResult result = await RunAsync(setter, "set", "New", "hunter1");
+
+        Assert.Empty(await root.FindLeaksAsync());
+        Assert.DoesNotContain("ACL", result.Error, StringComparison.Ordinal);
+        Assert.Equal("hunter1", (await root.Ann.TryGetAsync("/config/A/S/New"))!.ReadText());
+        Assert.DoesNotContain("/key-", (await root.Tool.SucceedAsync("find", "/")).Output, StringComparison.Ordinal);
+
+        // A view is the chroot, the root and the key's section.
+        Task<CommandResult> RunAsync(string view, string verb, string key, params string[] value)
+        {
+            string[] parts = view.Split('|');
+            return root.Tool.SucceedAsync(["config", verb, parts[2] + key, .. value, "--root", parts[1], "--server", root.Server + parts[0]]);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_kept_ACLs_end_with_their_root(bool wasRootOpen)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, wasRootOpen ? Acl.Open : [.. Acl.Creator, new(Permissions.Read, "ip", "192.0.2.1")]);
+        foreach (string key in (string[])["A", "B", "C", "D"])
+            await PlayAsync(root, $"set {key} old; protect {key}; rm {key}");
+        await root.Writer.PurgeHistoryAsync();
+        await root.Tool.SucceedAsync("rm", "--recursive", "/config", "--yes");
+        var other = new ConfigurationWriter(root.Outsider, "/config");
+
+        string warning = (await other.SetAsync("A", "1")).Warning ?? "";
+        await other.SetAsync("B", "1");
+        await root.Writer.SetAsync("C", "1");
+        await root.Writer.SetAsync("E", "old");
+        await root.Ann.SetAclAsync("/config/E", Acl.Creator);
+        await root.Writer.RemoveAsync("E");
+        await other.SetAsync("D", "1");
+
+        // Under a root that passes its ACL on, they were deleted with it.
+        Assert.Equal(wasRootOpen || !inherits, warning.Contains("no longer applies", StringComparison.Ordinal));
+        Assert.Equal(4, (await other.ReadAsync()).Snapshot.Values.Count);
+        Assert.Equal(ErrorCode.NoAuth, (await Assert.ThrowsAsync<CoordinationException>(() => other.SetAsync("E", "1"))).Code);
+    }
+
+    [Fact]
+    public async Task A_kept_ACL_survives_an_import_that_takes_several_transactions()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
+        var original = new ConfigurationWriter(root.Ann, "/old/config");
+        await original.SetAsync("Password", "old");
+        await root.Ann.SetAclAsync("/old/config/Password", Acl.Creator);
+        await original.RemoveAsync("Password");
+        await root.Ann.CreateAsync("/old/a", new byte[200_000]);
+
+        root.Tool.WithInput((await root.Tool.SucceedAsync("export", "/old")).Output);
+        await root.Tool.SucceedAsync("import", "-", "--to", "/new");
+        await new ConfigurationWriter(root.Ann, "/new/config").SetAsync("Password", "hunter1");
+
+        Assert.Empty(await root.FindLeaksAsync());
+    }
+
+    [Fact]
+    public async Task A_kept_ACL_applies_again_after_its_deleted_root_is_imported()
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
+        await PlayAsync(root, $"{Section}; rm Secrets");
+        string export = (await root.Tool.SucceedAsync("export", "/config")).Output;
+        await root.Ann.DeleteRecursiveAsync("/config");
+
+        root.Tool.WithInput(export);
+        await root.Tool.SucceedAsync("import", "-");
+        await PlayAsync(root, "set Secrets:Db hunter2");
 
         Assert.Empty(await root.FindLeaksAsync());
     }

@@ -72,6 +72,19 @@ public sealed class KeptAclTests : HostFixture
     }
 
     [Fact]
+    public async Task An_ACL_that_another_client_left_outside_a_protected_chroot_adds_no_reader()
+    {
+        await Writer.CreateAsync("/apps", options: new() { Acl = Secret });
+        await Writer.CreateAsync(
+            "/:config-history/acls/key-APPS%3ASHOP%3ACONFIG%3APASSWORD", options: new() { CreateParents = true, Acl = [.. Secret, .. Acl.ReadOnly] });
+        await using CoordinationClient inside = TestClient.Create($"{Server.ConnectionString}/apps/shop");
+        var writer = new ConfigurationWriter(inside, "/config");
+
+        Assert.Empty((await writer.SetAsync("Vat", "19")).Warnings);
+        Assert.Equal(ErrorCode.InvalidAcl, (await Assert.ThrowsAsync<CoordinationException>(() => writer.SetAsync("Password", "1"))).Code);
+    }
+
+    [Fact]
     public async Task A_key_returns_with_its_own_writer_until_the_ACL_of_the_root_changes()
     {
         Acl[] own = [.. Secret, new(Permissions.Write, "ip", "192.0.2.1")];

@@ -69,7 +69,7 @@ internal sealed class AclLookup(AclTree tree, KeptAcls kept, ConfigurationPlan p
     private async Task<IReadOnlyList<Acl>?> FindEarlierAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         IReadOnlyList<Acl>? restored = plan.Contents.GetValueOrDefault(path)?.Acl;
-        IReadOnlyList<Acl>? last = (await kept.FindAsync(kept.KeyOf(path), cancellationToken))?.Entries;
+        IReadOnlyList<Acl>? last = (await kept.FindAsync(kept.TargetOf(path), cancellationToken))?.Entries;
         if (last is null)
             return restored;
         if (restored is null)

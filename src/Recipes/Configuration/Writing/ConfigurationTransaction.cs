@@ -40,6 +40,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     {
         (ConfigurationCommit commit, List<TransactionStep> change) = await PrepareAsync(cancellationToken);
         long? revision = change.Count == 0 ? null : await StoreAsync(commit, change, message, cancellationToken);
+        if (change.Count > 0)
+            await Kept.FinishAsync(cancellationToken);
         if (await TryPurgeExposedAsync(commit, cancellationToken) is { } exposure)
             _warnings.Add(exposure);
         return new(plan, commit.Replaced) { Revision = revision, Warnings = _warnings };
@@ -62,9 +64,9 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         {
             _warnings.AddRange(await new SectionProtection(tree, Kept, plan).CheckAsync(cancellationToken));
             _warnings.AddRange(await MovedValues.CheckAsync(tree, plan, cancellationToken));
-            await Kept.PrepareAsync(plan, cancellationToken);
         }
 
+        await Kept.PrepareAsync(plan, change, cancellationToken);
         return (commit, change);
     }
 
@@ -224,10 +226,14 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         if (!plan.Before.Znodes.ContainsKey(_root) && !_root.IsRoot)
         {
             for (ZnodePath path = _root.Parent; !path.IsRoot && await client.ExistsAsync(path, cancellationToken) is null; path = path.Parent)
-                steps.Insert(0, new(OpCode.Create, path));
+            {
+                IReadOnlyList<Acl>? acl = AclLookup.RequireComplete((await Kept.FindAsync(new(path), cancellationToken))?.Entries, path);
+                tree.Assume(path, acl);
+                steps.Insert(0, new(OpCode.Create, path, Acl: acl));
+            }
         }
 
-        await Kept.LoadAsync(from step in plan.Steps where step.Type == OpCode.Create select Kept.KeyOf(step.Path), cancellationToken);
+        await Kept.LoadAsync(from step in plan.Steps where step.Type == OpCode.Create select Kept.TargetOf(step.Path), cancellationToken);
         foreach (TransactionStep step in plan.Steps)
         {
             steps.Add(step.Type == OpCode.Create

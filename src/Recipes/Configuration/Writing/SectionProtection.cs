@@ -70,7 +70,7 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
             [.. from key in keys where !string.IsNullOrEmpty(snapshot.Values.GetValueOrDefault(key)) select (key, snapshot.GetPaths(key)[^1])];
         HashSet<string> sections = new(values.SelectMany(static value => SelfAndSections(value.Key)), StringComparer.OrdinalIgnoreCase);
         await tree.LoadAsync(sections.SelectMany(section => _znodes[section]).Concat(values.Select(static value => value.Holder)), cancellationToken);
-        await kept.LoadAsync(sections.Where(section => !_znodes.Contains(section)), cancellationToken);
+        await kept.LoadAsync(sections.Where(section => !_znodes.Contains(section)).Select(TargetOf), cancellationToken);
 
         List<Exposure> exposures = [];
         foreach ((string key, ZnodePath holder) in values)
@@ -122,11 +122,22 @@ internal sealed class SectionProtection(AclTree tree, KeptAcls kept, Configurati
         {
             if (_znodes.Contains(section))
                 znodes.AddRange(_znodes[section]);
-            else if (await kept.FindAsync(section, cancellationToken) is { } acl)
-                znodes.Add(acl.Owner);
+            else if (await kept.FindAsync(TargetOf(section), cancellationToken) is { } acl)
+                znodes.Add(AssumeSection(section, acl));
         }
 
         return znodes;
+    }
+
+    private KeptAclTarget TargetOf(string section) => new(plan.Before.Root, section);
+
+    /// <summary>Gives a removed section its kept ACL in the tree, and returns the section's path.</summary>
+    private ZnodePath AssumeSection(string section, KeptAcl acl)
+    {
+        string relative = section.Replace(':', '/');
+        ZnodePath path = plan.Before.Root / (ZnodePath.Violation($"/{relative}") is null ? relative : acl.Znode.Path.Name);
+        tree.Assume(path, acl.Entries);
+        return path;
     }
 
     /// <param name="Holder">The znode with the value.</param>

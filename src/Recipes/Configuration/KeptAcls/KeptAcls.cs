@@ -6,61 +6,65 @@ namespace Coordination.Recipes;
 /// <summary>Keeps the ACL of a protected znode that a change deletes, until a change creates that key or section again.</summary>
 internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredConfiguration stored, List<string> warnings)
 {
+    private const int MaxInFlight = 256;
+
     private readonly ZnodePath[] _directories = KeptAclPaths.DirectoriesOf(stored.Root);
     private readonly List<TransactionStep> _steps = [];
     private readonly List<ZnodePath> _kept = [];
     private readonly Dictionary<string, IReadOnlyList<Acl>> _added = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<(KeptAcl Acl, ZnodePath Replacement)> _usedElsewhere = [];
+    private readonly KeptAclFinder _finder = new(client, stored.Znodes.Keys.ToLookup(stored.Snapshot.GetKey, StringComparer.OrdinalIgnoreCase));
 
     /// <summary>The operations to commit with the change.</summary>
     public IReadOnlyList<TransactionStep> Steps => _steps;
 
-    /// <summary>Returns the key of a znode, or the name of <c>:extra-keys</c>, which can be protected too.</summary>
-    public string KeyOf(ZnodePath path) => stored.Snapshot.GetKey(path) ?? path.Name;
+    /// <summary>Returns the key of a znode under the root, or the name of <c>:extra-keys</c>, which can be protected too.</summary>
+    public KeptAclTarget TargetOf(ZnodePath path) => stored.Root.IsAtOrBelow(path) ? new(path) : new(stored.Root, stored.Snapshot.GetKey(path) ?? path.Name);
 
     /// <summary>Reads in batches what <see cref="FindAsync"/> needs.</summary>
-    public async Task LoadAsync(IEnumerable<string> keys, CancellationToken cancellationToken)
-    {
-        foreach (ZnodePath directory in _directories)
-        {
-            if (await ExistsAsync(directory, cancellationToken))
-                await tree.LoadAsync(keys.Select(key => directory / KeptAclPaths.NameOf(key)), cancellationToken);
-        }
-    }
+    public Task LoadAsync(IEnumerable<KeptAclTarget> targets, CancellationToken cancellationToken) => _finder.LoadAsync(targets, cancellationToken);
 
-    /// <returns>The ACL and the znode that keeps it, or null if none is kept for the key.</returns>
-    public async Task<EffectiveAcl?> FindAsync(string key, CancellationToken cancellationToken)
+    /// <returns>The ACL that applies, or null if there is none.</returns>
+    public async Task<KeptAcl?> FindAsync(KeptAclTarget target, CancellationToken cancellationToken)
     {
-        EffectiveAcl? kept = (await FindAllAsync(key, cancellationToken)).FirstOrDefault();
-        return kept is not { IsUnreadable: true } ? kept : throw new CoordinationException(
+        KeptAcl? kept = (await _finder.FindAsync(target, cancellationToken)).Find(static kept => !kept.HasEnded);
+        return kept is not { Entries: [] } ? kept : throw new CoordinationException(
             ErrorCode.NoAuth,
-            $"You have no permission to use '{InstanceReport.Clean(key)}', whose ACL is kept in {kept.Owner}. Nothing was changed. "
-            + "If the key needs no protection, ask an administrator to delete that znode.",
-            kept.Owner);
+            $"You have no permission to use '{InstanceReport.Clean(target.Key ?? target.Root.Value)}', whose ACL is kept in {kept.Name}. "
+            + "Nothing was changed. If the key needs no protection, ask an administrator to delete that znode.",
+            kept.Path);
     }
 
-    /// <summary>Fills <see cref="Steps"/>. The tree must have the ACLs of the znodes that the plan creates.</summary>
-    public async Task PrepareAsync(ConfigurationPlan plan, CancellationToken cancellationToken)
+    /// <summary>Fills <see cref="Steps"/>. The tree must have the ACLs of the znodes that the change creates.</summary>
+    public async Task PrepareAsync(ConfigurationPlan plan, IEnumerable<TransactionStep> change, CancellationToken cancellationToken)
     {
-        List<string> returned = [];
-        foreach (TransactionStep step in plan.Steps.Where(step => step.Path != stored.Root))
+        List<KeptAcl> replaced = [];
+        foreach (TransactionStep step in change)
         {
-            if (step.Type == OpCode.Create && await FindAsync(KeyOf(step.Path), cancellationToken) is { } used)
+            if (step.Type == OpCode.Create)
             {
-                returned.Add(KeyOf(step.Path));
-                await CheckAddedPermissionsAsync(step.Path, used, plan.Contents.GetValueOrDefault(step.Path)?.Acl ?? [], cancellationToken);
+                replaced.AddRange(await UseAsync(step.Path, plan.Contents.GetValueOrDefault(step.Path)?.Acl ?? [], cancellationToken));
             }
-            else if (step.Type == OpCode.Delete && await GetAclToKeepAsync(step.Path, cancellationToken) is { } acl)
+            else if (step.Type == OpCode.Delete && TargetOf(step.Path).Key is { } key && await GetAclToKeepAsync(step.Path, cancellationToken) is { } acl)
             {
-                _added[KeyOf(step.Path)] = acl;
+                _added[key] = acl;
                 _kept.Add(step.Path);
             }
         }
 
-        await LoadAsync(_added.Keys, cancellationToken);
-        foreach (string key in returned.Union(_added.Keys, StringComparer.OrdinalIgnoreCase))
-            _steps.AddRange(from old in await FindAllAsync(key, cancellationToken) select new TransactionStep(OpCode.Delete, old.Owner, Version: -1));
+        await LoadAsync(_kept.Select(TargetOf), cancellationToken);
+        foreach (ZnodePath path in _kept)
+            replaced.AddRange(await _finder.FindAsync(TargetOf(path), cancellationToken));
+        _steps.AddRange(replaced.Where(IsOwn).Select(static old => old.Path!.Value).Distinct().Select(DeletionOf));
         if (_added.Count > 0)
             await AddAsync(await ChooseDirectoryAsync(cancellationToken), cancellationToken);
+    }
+
+    /// <summary>Deletes the used ACLs of other roots after the commit. The transaction cannot reach all of them.</summary>
+    public async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        foreach ((KeptAcl Acl, ZnodePath Replacement)[] batch in _usedElsewhere.Chunk(MaxInFlight))
+            await Task.WhenAll(batch.Select(used => _finder.DiscardAsync(used.Acl, used.Replacement, cancellationToken)));
     }
 
     /// <summary>Changes <see cref="Steps"/> after the server has rejected one. A writer that is confined to the root keeps the ACLs there.</summary>
@@ -88,17 +92,27 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
     private static bool Grants(IReadOnlyList<Acl> acl, Acl wanted) => acl.Any(entry =>
         entry.Permissions.HasFlag(wanted.Permissions) && (entry.Scheme == "world" || (entry.Scheme, entry.Id) == (wanted.Scheme, wanted.Id)));
 
-    private async Task<List<EffectiveAcl>> FindAllAsync(string key, CancellationToken cancellationToken)
-    {
-        List<EffectiveAcl> found = [];
-        foreach (ZnodePath directory in _directories)
-        {
-            ZnodePath path = directory / KeptAclPaths.NameOf(key);
-            if (await ExistsAsync(directory, cancellationToken) && await tree.GetStoredAsync(path, cancellationToken) is { } acl)
-                found.Add(new(path, acl));
-        }
+    private static TransactionStep DeletionOf(ZnodePath path) => new(OpCode.Delete, path, Version: -1);
 
-        return found;
+    /// <summary>Beside a protected root, any client may be able to create the directory, and a recursive change of the root misses it.</summary>
+    private static bool IsGuardedLikeRoot(KeptAcl kept) => kept.Guard is not { } root
+        || (kept.Directory is { Entries.Count: > 0, Stat.Aversion: 0 }
+            && !AclTree.IsMasked(root)
+            && kept.Directory.Entries.ToHashSet().SetEquals(HistoryPlacement.ForRevisions(root)));
+
+    private bool IsOwn(KeptAcl kept) => kept is { HasEnded: false, Path: { } path } && _directories.Contains(path.Parent);
+
+    /// <summary>Checks the ACLs that were kept for a new znode, and returns them.</summary>
+    /// <param name="restored">The ACL from the history, if the change restores the znode.</param>
+    private async Task<List<KeptAcl>> UseAsync(ZnodePath path, IReadOnlyList<Acl> restored, CancellationToken cancellationToken)
+    {
+        List<KeptAcl> all = await _finder.FindAsync(TargetOf(path), cancellationToken);
+        if (all.Find(static kept => !kept.HasEnded) is { } used)
+            await CheckAddedPermissionsAsync(path, used, restored, cancellationToken);
+        else if (all.Count > 0 && restored.Count == 0)
+            warnings.Add($"The earlier ACL of {path} no longer applies, because its root was deleted. If it holds a secret, set its ACL again.");
+        _usedElsewhere.AddRange(from kept in all where !IsOwn(kept) select (kept, path));
+        return all;
     }
 
     private void WarnOfLoss(string znodes, string reason) => warnings.Add(
@@ -121,21 +135,21 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
         return null;
     }
 
-    /// <param name="restored">The ACL from the history, if the change restores the znode.</param>
-    private async Task CheckAddedPermissionsAsync(ZnodePath path, EffectiveAcl kept, IReadOnlyList<Acl> restored, CancellationToken cancellationToken)
+    private async Task CheckAddedPermissionsAsync(ZnodePath path, KeptAcl kept, IReadOnlyList<Acl> restored, CancellationToken cancellationToken)
     {
         IReadOnlyList<Acl> acl = await tree.GetStoredAsync(path, cancellationToken) ?? kept.Entries;
-        IReadOnlyList<Acl> section = (await tree.GetEffectiveAsync(path.Parent, cancellationToken)).Entries;
+        EffectiveAcl visible = await tree.GetEffectiveAsync(path.Parent, cancellationToken);
+        IReadOnlyList<Acl> section = visible.IsOpen ? kept.Guard ?? Acl.Open : visible.Entries;
         Acl[] added = [.. acl.Where(entry => !Grants(section, entry) && !Grants(restored, entry))];
-        bool isUnverified = added.Length > 0 && !await IsGuardedLikeRootAsync(kept.Owner.Parent, cancellationToken);
+        bool isUnverified = added.Length > 0 && !IsGuardedLikeRoot(kept);
         bool admitsOutsider = AclLookup.Exposes([.. added.Select(static entry => entry with { Permissions = Permissions.Read })], section);
         if (isUnverified && admitsOutsider)
         {
             throw new CoordinationException(
                 ErrorCode.InvalidAcl,
                 $"The ACL that was kept for {path} admits a client that may not read its parent, and may be outdated or another client's. "
-                + $"Nothing was changed. Correct the ACL of {kept.Owner}, or create {path} with the ACL that it should have.",
-                kept.Owner);
+                + $"Nothing was changed. Correct the ACL of {kept.Name}, or create {path} with the ACL that it should have.",
+                kept.Path);
         }
 
         IReadOnlyList<Acl> parent = await tree.GetStoredAsync(path.Parent, cancellationToken) ?? Acl.Open;
@@ -143,36 +157,26 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
             warnings.Add($"The ACL that was kept for {path} grants more than its parent's. Check that znode's ACL.");
     }
 
-    /// <summary>Beside a protected root, any client may be able to create the directory, and a recursive change of the root misses it.</summary>
-    private async Task<bool> IsGuardedLikeRootAsync(ZnodePath directory, CancellationToken cancellationToken)
-    {
-        if (directory.IsAtOrBelow(stored.Root) || await tree.GetStoredAsync(stored.Root, cancellationToken) is not { } root || AclTree.IsOpen(root))
-            return true;
-
-        if (await tree.GetStoredAsync(directory, cancellationToken) is [])
-            return false;
-
-        ZnodeAcl guard = await client.GetAclAsync(directory, cancellationToken);
-        return guard.Stat.Aversion == 0 && !AclTree.IsMasked(root) && guard.Entries.ToHashSet().SetEquals(HistoryPlacement.ForRevisions(root));
-    }
-
     /// <summary>Follows the history, so that a root without reserved znodes gets none. Other libraries would read them as keys.</summary>
     private async Task<ZnodePath> ChooseDirectoryAsync(CancellationToken cancellationToken)
     {
         bool isInside = stored.Head.Path.IsAtOrBelow(stored.Root)
             || (await new HistoryPlacement(tree, stored.Root).ChooseAsync(cancellationToken)).IsAtOrBelow(stored.Root);
-        return isInside ? _directories[0] : _directories[^1];
+        return isInside || await tree.GetStoredAsync(_directories[^1], cancellationToken) is [] ? _directories[0] : _directories[^1];
     }
 
     private async Task AddAsync(ZnodePath directory, CancellationToken cancellationToken)
     {
         _steps.AddRange(_added.Select(pair => new TransactionStep(OpCode.Create, directory / KeptAclPaths.NameOf(pair.Key), Acl: pair.Value)));
-        if (await ExistsAsync(directory, cancellationToken))
+        bool hasEnded = await _finder.HasEndedAsync(stored.Root, directory, cancellationToken);
+        if (!hasEnded && await ExistsAsync(directory, cancellationToken))
             return;
 
         IReadOnlyList<Acl> root = await tree.GetStoredAsync(stored.Root, cancellationToken) ?? Acl.Open;
         IReadOnlyList<Acl> acl = AclTree.IsOpen(root) || await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : HistoryPlacement.ForRevisions(root);
         _steps.Insert(0, new(OpCode.Create, directory, Acl: acl));
+        if (hasEnded)
+            _steps.InsertRange(0, (await client.NamesAsync(directory, cancellationToken)).Select(name => directory / name).Append(directory).Select(DeletionOf));
 
         // The area beside a root also holds the histories of its siblings, so it must not get the root's ACL.
         bool isShared = !directory.IsAtOrBelow(stored.Root) && !AclTree.IsOpen(acl);
