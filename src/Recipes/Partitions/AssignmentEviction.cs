@@ -33,21 +33,27 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path)
 
         // A failure needs no retry, because the next refusal wakes this loop again.
         await foreach (bool _ in _wake.Reader.ReadAllAsync(stop))
-            await EvictAsync(stop).ConfigureAwait(RetryRules.NoThrow);
+            await ((Task)EvictAsync(version: null, stop)).ConfigureAwait(RetryRules.NoThrow);
     }
 
-    private async Task EvictAsync(CancellationToken stop)
+    /// <param name="version">The only version to delete, or null for any.</param>
+    /// <returns>False if the deletion is refused.</returns>
+    public async Task<bool> EvictAsync(int? version, CancellationToken stop)
     {
         ICoordinationClient client = context.Client;
         if (await client.TryGetAsync(path, stop) is { Stat.EphemeralOwner: 0 } znode && PartitionAssignment.Read(znode.Data) is not null)
         {
             IZnodeTransaction deletion = (await client.NamesAsync(path, stop)).Where(AssignmentReference.IsName)
                 .Aggregate(client.BeginTransaction(), (transaction, name) => transaction.Delete(path / name))
-                .Delete(path, znode.Stat.Version);
-            if ((await deletion.CommitAsync(stop)).Committed && !znode.Data.IsEmpty)
+                .Delete(path, version ?? znode.Stat.Version);
+            TransactionOutcome outcome = await deletion.CommitAsync(stop);
+            if (!outcome.Committed)
+                return outcome.Error is ErrorCode.NoNode or ErrorCode.BadVersion;
+            if (!znode.Data.IsEmpty)
                 context.Logger.AssignmentEvicted(path);
         }
 
         await AssignmentReference.FreeAsync(client, path.Parent, stop);
+        return true;
     }
 }

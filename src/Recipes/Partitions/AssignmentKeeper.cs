@@ -11,14 +11,14 @@ internal sealed record PartitionState(PartitionGroupView View, PartitionSet Set)
 /// Publishes a member's set, and corrects the stored assignment when it is outdated. Every member does this, so a crashed one blocks nothing.
 /// A member whose write is refused makes the group hash.
 /// </summary>
-internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member, AssignmentReference reference)
+internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member, AssignmentReference reference, AssignmentEviction eviction)
 {
     public static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
-    private readonly AssignmentStore _store = new(context.Client, group, member.Id, reference);
+    private readonly AssignmentStore _store = new(context.Client, group, reference);
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
@@ -60,27 +60,31 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id);
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
-        bool needsZnode = !announced.UsesHashing && (isOutdated || view.IsStored);
-        if (takesPart && await _store.RetainAsync(view, needsZnode, stop) is { } reason)
-            return BeginHashing(reason);
-        if (!isOutdated)
-        {
-            _outdatedAt = null;
+        _outdatedAt = isOutdated ? _outdatedAt ?? context.Time.GetTimestamp() : null;
+        if (!takesPart)
             return Timeout.InfiniteTimeSpan;
-        }
 
-        _outdatedAt ??= context.Time.GetTimestamp();
-        TimeSpan wait = DelayOf(view, set) - context.Time.GetElapsedTime(_outdatedAt.Value);
-        if (wait > TimeSpan.Zero)
+        TimeSpan wait = _outdatedAt is { } since ? DelayOf(view, set) - context.Time.GetElapsedTime(since) : Timeout.InfiniteTimeSpan;
+        bool isDue = isOutdated && wait <= TimeSpan.Zero;
+        if (await _store.RetainAsync(view, !announced.UsesHashing && (isDue || view.IsStored), stop) is { } reason)
+            return await OnRefusedAsync(announced, reason, stop);
+        if (!isDue)
             return wait;
 
         string? refusal = await _store.CorrectAsync(view, set, stop);
         _outdatedAt = null;
-        return refusal is null ? BackgroundLoop.RetryDelay : BeginHashing(refusal);
+        return refusal is null ? BackgroundLoop.RetryDelay : await OnRefusedAsync(announced, refusal, stop);
     }
 
-    private TimeSpan BeginHashing(string refusal)
+    private async Task<TimeSpan> OnRefusedAsync(PartitionGroupView view, string refusal, CancellationToken stop)
     {
+        _outdatedAt = null;
+
+        // Hashing would release locks that the quota may not admit again. A remembered assignment survives a leave without a write.
+        bool canRemember = refusal == AssignmentStore.QuotaRefusal && view.HasOnlyLeaves;
+        if (canRemember && (await eviction.EvictAsync(view.Version, stop) || view.IsRemembered))
+            return BackgroundLoop.RetryDelay;
+
         context.Logger.AssignmentRefused(_store.Path, refusal);
         _refusedAt = context.Time.GetTimestamp();
         return TimeSpan.Zero;
@@ -89,7 +93,11 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     /// <summary>Staggers the members, so that usually only the first uploads the assignment.</summary>
     private TimeSpan DelayOf(PartitionGroupView view, PartitionSet set)
     {
-        if (view.Assignment!.Covers(set.Digest))
+        // The room that a leave has freed in a quota is for the locks first.
+        bool isCovered = view.Assignment!.Covers(set.Digest);
+        if (isCovered && view is { IsRemembered: true, HasOnlyLeaves: true })
+            return ProbeInterval;
+        if (isCovered)
             return Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0));
 
         // A member whose set is missing cannot rely on another, but an older member may remember a deleted assignment.

@@ -5,15 +5,16 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Writes a partitioner's assignment, and tells a refusal from a failure that a retry can overcome.</summary>
-internal sealed class AssignmentStore(ICoordinationClient client, Group group, string member, AssignmentReference reference)
+internal sealed class AssignmentStore(ICoordinationClient client, Group group, AssignmentReference reference)
 {
+    public const string QuotaRefusal = "it would exceed a quota. Delete data, or raise the quota";
+
     // A server closes the connection without a reply if a request exceeds its jute.maxbuffer.
     private const int LostRepliesAsEvidence = 3;
     private const int SmallestLimit = 1024;
     private const int ReplyOverhead = 128;
 
     private ReadOnlyMemory<byte> _latest;
-    private ReadOnlyMemory<byte> _announced;
     private (int Version, int Count) _lostReplies;
 
     public ZnodePath Path { get; } = PartitionAssignment.PathOf(group.Path.Parent);
@@ -44,14 +45,14 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, s
         {
             // The view can have an assignment that is newer than its members, and correcting that one would undo a join.
             view = view with { Members = await ReadMembersAsync(cancellationToken) };
-            if (view.Members.ContainsKey(member) && view.Correction(own) is { } next)
-                await WriteAsync(next.ToBytes(), view.Version, cancellationToken);
+            if (view.Correction(own) is { } next)
+                await WriteAsync(view, next.ToBytes(), cancellationToken);
             return null;
         }
         catch (CoordinationException e) when (ReasonFor(e) is { } reason)
         {
             // A full memory still allows locks. A full disk and a lost quorum have the same code, but reject even an empty write.
-            if (RetryRules.IsWriteRejection(e) && !await PassesAsync(default, cancellationToken))
+            if (RetryRules.IsWriteRejection(e) && !await PassesAsync(view, default, cancellationToken))
                 throw;
             return reason;
         }
@@ -71,7 +72,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, s
                 return false;
 
             await reference.AddAsync(view, cancellationToken);
-            return await PassesAsync(data, cancellationToken);
+            return await PassesAsync(view, data, cancellationToken);
         }
         catch (CoordinationException e) when (ReasonFor(e) is not null)
         {
@@ -90,8 +91,8 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, s
     {
         OutcomeUnknownException when BreaksConnection =>
             Invariant($"the server closes the connection on its {_latest.Length} bytes. Raise jute.maxbuffer, and restart this instance"),
-        { Code: ErrorCode.NoAuth } => "access is denied. Grant permission to write that znode and the members' znodes, and to create it and its children",
-        { Code: ErrorCode.QuotaExceeded } => "it would exceed a quota. Delete data, or raise the quota",
+        { Code: ErrorCode.NoAuth } => $"access is denied. Grant permission to create that znode and its children, and to write it and {group.Path}",
+        { Code: ErrorCode.QuotaExceeded } => QuotaRefusal,
         { Code: ErrorCode.NoChildrenForEphemerals } => "an ephemeral znode is in the way. Give that znode another name",
         { Code: ErrorCode.NotReadOnly } => "the servers' memory is full. Delete data, or give them more memory",
         { Code: ErrorCode.BadArguments } =>
@@ -99,20 +100,13 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, s
         _ => null,
     };
 
-    private async Task<ImmutableDictionary<string, string>> ReadMembersAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<GroupMember> members = await group.GetMembersAsync(cancellationToken);
-        _announced = members.FirstOrDefault(other => other.Id == member)?.Data ?? _announced;
-        return members.ToImmutableDictionary(static other => other.Id, static other => PartitionMember.DigestIn(other.Data.Span), StringComparer.Ordinal);
-    }
+    private async Task<ImmutableDictionary<string, string>> ReadMembersAsync(CancellationToken cancellationToken) =>
+        (await group.GetMembersAsync(cancellationToken)).ToImmutableDictionary(
+            static member => member.Id, static member => PartitionMember.DigestIn(member.Data.Span), StringComparer.Ordinal);
 
-    /// <summary>Also rewrites the member's znode, whose zxid proves the write after the assignment has been deleted.</summary>
-    private IZnodeTransaction BeginWrite(ReadOnlyMemory<byte> data, int? version) =>
-        client.BeginTransaction().Set(group.Path / member, _announced).Set(Path, data, version);
-
-    private async Task WriteAsync(ReadOnlyMemory<byte> data, int version, CancellationToken cancellationToken)
+    private async Task WriteAsync(PartitionGroupView view, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
-        int lost = _lostReplies.Version == version ? _lostReplies.Count : 0;
+        int lost = _lostReplies.Version == view.Version ? _lostReplies.Count : 0;
         _lostReplies = default;
         _latest = data;
         if (!FitsInReply(data))
@@ -120,22 +114,26 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, s
 
         // Lost replies count against the size only if a small write gets its reply between them.
         if (lost > 0)
-            await PassesAsync(default, cancellationToken);
+            await PassesAsync(view, default, cancellationToken);
         try
         {
             // Unlike a plain write with a version, a transaction is not sent again by the client.
-            TransactionOutcome outcome = await BeginWrite(data, version).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await client.BeginTransaction()
+                .Set(group.Path, view.Directory?.Data ?? default, view.Directory?.Stat.Version)
+                .Set(Path, data, view.Version)
+                .CommitAsync(cancellationToken);
             if (outcome.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode))
                 throw new CoordinationException(outcome.Error, $"Cannot write {Path}: {outcome.Error}.", Path);
         }
         catch (OutcomeUnknownException) when (data.Length > SmallestLimit)
         {
-            _lostReplies = (version, lost + 1);
+            _lostReplies = (view.Version, lost + 1);
             throw;
         }
     }
 
     /// <summary>Sends the write in a transaction whose last operation always fails.</summary>
-    private async Task<bool> PassesAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
-        await BeginWrite(data, version: null).Check(Path, int.MaxValue).CommitAsync(cancellationToken) is { FailedIndex: 2 };
+    private async Task<bool> PassesAsync(PartitionGroupView view, ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
+        await client.BeginTransaction().Set(group.Path, view.Directory?.Data ?? default).Set(Path, data).Check(Path, int.MaxValue)
+            .CommitAsync(cancellationToken) is { FailedIndex: 2 };
 }

@@ -20,14 +20,27 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     /// <summary>The zxid that stored the assignment.</summary>
     public long Written { get; init; }
 
-    /// <summary>The zxid of the last update of a member's znode. Every write of the assignment includes one.</summary>
-    public long MemberUpdated { get; init; }
+    /// <summary>The zxid of the last join or new digest among the current members.</summary>
+    public long Announced { get; init; }
 
-    /// <summary>Whether the assignment is only remembered, and another member may remember a different one.</summary>
-    public bool IsDoubtful { get; init; }
+    /// <summary>The parent of the members. Each write of the assignment rewrites it, which proves that write after a deletion.</summary>
+    public Znode? Directory { get; init; }
 
     /// <summary>Whether the znode exists and has been written.</summary>
     public bool IsStored => Version != 0;
+
+    /// <summary>Whether the assignment has been deleted, and is still in effect.</summary>
+    public bool IsRemembered => !IsStored && Assignment is { Shares.Length: > 0 };
+
+    /// <summary>Whether other members may remember a later assignment.</summary>
+    public bool HasMissedWrite => IsRemembered && Directory?.Stat.Mzxid > Written;
+
+    /// <summary>Whether members have only left since the assignment was written, so that the others can keep their shares.</summary>
+    public bool HasOnlyLeaves => Assignment is { Shares.Length: > 0 }
+        && !HasMissedWrite
+        && Announced <= Written
+        && Members.Values.All(Assignment.Covers)
+        && Assignment.Shares.All(share => !Members.TryGetValue(share.Owner, out string? digest) || share.Sets.Contains(digest, StringComparer.Ordinal));
 
     /// <summary>Whether the whole group ignores the stored assignment, and uses the rendezvous hash.</summary>
     public bool UsesHashing => Members.Values.Any(PartitionMember.IsHashing);
@@ -44,7 +57,8 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             .Concat(Observable.Throw<PartitionGroupView>(new ObjectDisposedException(nameof(ICoordinationClient))))
             .CombineLatest(
                 context.KeepWatching(path, ObserveAssignment(context, path), interrupted),
-                static (members, stored) => stored with { Members = members.Members, Oldest = members.Oldest, MemberUpdated = members.MemberUpdated })
+                static (members, stored) =>
+                    members with { Assignment = stored.Assignment, Version = stored.Version, Created = stored.Created, Written = stored.Written })
             .Scan(static (previous, view) => view.After(previous));
     }
 
@@ -52,11 +66,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     public PartitionGroupView After(PartitionGroupView previous)
     {
         bool isDeleted = !IsStored && Assignment is { Shares: [] } && previous.Assignment is { Shares.Length: > 0 };
-        if (!isDeleted || UsesHashing)
-            return this;
-
-        bool isDoubtful = previous.IsDoubtful || Members != previous.Members || MemberUpdated > previous.Written;
-        return this with { Assignment = previous.Assignment, Written = previous.Written, IsDoubtful = isDoubtful };
+        return isDeleted && !UsesHashing ? this with { Assignment = previous.Assignment, Written = previous.Written } : this;
     }
 
     /// <summary>Returns the assignment that should replace the stored one, or null if nothing needs to be written.</summary>
@@ -66,7 +76,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             return null;
 
         PartitionAssignment next = UsesHashing ? PartitionAssignment.None : PartitionAssignor.Next(Assignment, Members, own);
-        return next.IsSameAs(Assignment) && !IsDoubtful ? null : next;
+        return next.IsSameAs(Assignment) && !HasMissedWrite ? null : next;
     }
 
     /// <summary>A denied read is a value and no failure, because the group can hash without the assignment.</summary>
@@ -84,13 +94,15 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     {
         private readonly Dictionary<string, ZnodeStat> _stats = new(StringComparer.Ordinal);
         private ImmutableDictionary<string, string> _members = [];
+        private Znode? _directory;
 
         protected override bool Apply(TreeChange change)
         {
             if (change.Path == path)
-                return false;
-
-            if (change.After is { } znode && Group.IsMember(znode))
+            {
+                _directory = change.After;
+            }
+            else if (change.After is { } znode && Group.IsMember(znode))
             {
                 _members = _members.SetItem(change.Path.Name, PartitionMember.DigestIn(znode.Data.Span));
                 _stats[change.Path.Name] = znode.Stat;
@@ -108,7 +120,8 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         protected override PartitionGroupView? Build(Freshness freshness) => freshness == Freshness.Suspended ? null : new(_members, Assignment: null, Version: 0)
         {
             Oldest = _stats.Keys.MinBy(id => _stats[id].Czxid),
-            MemberUpdated = _stats.Values.Where(static stat => stat.Version != 0).Select(static stat => stat.Mzxid).DefaultIfEmpty().Max(),
+            Announced = _stats.Values.Select(static stat => stat.Mzxid).DefaultIfEmpty().Max(),
+            Directory = _directory,
         };
     }
 }

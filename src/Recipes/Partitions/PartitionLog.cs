@@ -36,7 +36,7 @@ internal static partial class PartitionLog
     public static partial void PartitionSourceSilent(this ILogger logger, ZnodePath path, TimeSpan duration);
 
     [LoggerMessage(3419, LogLevel.Warning,
-        "Deleted {Path}, because a quota has no room for an instance or a partition's lock. The partitions keep their owners. "
-        + "Delete data, or raise the quota.")]
+        "Deleted {Path} to make room in a full quota. Delete data, or raise the quota. "
+        + "Otherwise the partitions are assigned by hashing after the next join or change to their list.")]
     public static partial void AssignmentEvicted(this ILogger logger, ZnodePath path);
 }

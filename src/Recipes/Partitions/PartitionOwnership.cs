@@ -18,6 +18,9 @@ internal sealed class PartitionOwnership(string self)
 
     private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set)
     {
+        if (view.IsRemembered)
+            return view.Assignment!.Shares.SelectMany(share => PartOf(share, view.Members));
+
         // A group that stops hashing continues its work until the first assignment is stored.
         if (!view.UsesHashing)
             return view.Assignment is { Shares.Length: > 0 } assignment ? assignment.PartitionsOf(self) : _owned;
@@ -28,6 +31,16 @@ internal sealed class PartitionOwnership(string self)
         if (_ranking is null || _ranking.Partitions != set.Keys)
             _ranking = new(self, set.Keys);
         return _ranking.WonAmong(view.Members);
+    }
+
+    /// <summary>Hashes the share of a member that has left among the members that list it.</summary>
+    private IEnumerable<string> PartOf(PartitionShare share, ImmutableDictionary<string, string> members)
+    {
+        if (members.ContainsKey(share.Owner))
+            return share.Owner == self ? share.Partitions : [];
+
+        string[] heirs = [.. members.Keys.Where(id => share.Sets.Contains(members[id], StringComparer.Ordinal))];
+        return share.Partitions.Where(partition => RendezvousHash.OwnerOf(heirs, partition) == self);
     }
 
     /// <summary>

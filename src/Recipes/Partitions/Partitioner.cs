@@ -39,7 +39,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         var member = new PartitionMember(context, _group, identity, eviction.Watch(RecordJoin));
         var ownership = new PartitionOwnership(member.Id);
         var reference = new AssignmentReference(context.Client, PartitionAssignment.PathOf(path), member.Id);
-        var keeper = new AssignmentKeeper(context, _group, member, reference);
+        var keeper = new AssignmentKeeper(context, _group, member, reference, eviction);
         var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, eviction, failures).RunAsync);
         using var hashing = new HashingReport(context, path);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -73,7 +73,10 @@ public sealed class PartitionFallbackTests
     public void A_deleted_assignment_is_stored_again_only_by_a_member_that_has_missed_a_write(long lastWrite, bool isStored)
     {
         var set = new PartitionSet(Names);
-        PartitionGroupView absent = new([new("a", set.Digest), new("b", set.Digest)], PartitionAssignment.None, Version: 0) { MemberUpdated = lastWrite };
+        PartitionGroupView absent = new([new("a", set.Digest), new("b", set.Digest)], PartitionAssignment.None, Version: 0)
+        {
+            Directory = new(PartitionInstances.Members, default, default(ZnodeStat) with { Mzxid = lastWrite }),
+        };
         PartitionGroupView seen = absent with { Assignment = absent.Correction(set), Version = 1, Written = 7 };
 
         PartitionGroupView view = absent.After(absent.After(seen));
@@ -119,6 +122,22 @@ public sealed class PartitionFallbackTests
     }
 
     [Fact]
+    public async Task A_running_member_stores_its_assignment_if_it_finds_the_trace_of_a_write_that_it_has_missed()
+    {
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
+        await using PartitionInstances group = new();
+        group.Start(client, ["a"]);
+        await group.UntilCountsAsync(1);
+        await client.DeleteRecursiveAsync(PartitionInstances.Assignment, includeEphemeral: true);
+
+        await client.CreateOrSetAsync(PartitionInstances.Members, "a note");
+
+        await RecipeFixture.UntilAsync(async () => await client.ExistsAsync(PartitionInstances.Assignment) is { DataLength: > 0 }, "it is stored");
+        Assert.Equal("a note", (await client.TryGetAsync(PartitionInstances.Members))!.ReadText());
+    }
+
+    [Fact]
     public async Task A_writer_with_an_outdated_view_undoes_neither_a_join_nor_a_newer_assignment()
     {
         await using var fixture = new EmbeddedFixture();
@@ -130,8 +149,8 @@ public sealed class PartitionFallbackTests
         var members = new Group(RecipeContext.Of(client), PartitionInstances.Members);
         PartitionGroupView view = await PartitionGroupView.Observe(RecipeContext.Of(client), members, static _ => { })
             .WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
-        Assert.Equal(view.Written, view.MemberUpdated);
-        var store = new AssignmentStore(client, members, view.Oldest!, new(client, PartitionInstances.Assignment, "writer"));
+        Assert.Equal(view.Written, view.Directory!.Stat.Mzxid);
+        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer"));
 
         await store.CorrectAsync(view with { Members = view.Members.Remove(view.Members.Keys.First()) }, new(Names), CancellationToken.None);
         await store.CorrectAsync(view with { Assignment = PartitionAssignment.None, Version = 0 }, new(Names), CancellationToken.None);

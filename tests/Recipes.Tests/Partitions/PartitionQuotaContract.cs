@@ -96,6 +96,49 @@ public abstract class PartitionQuotaContract : IAsyncLifetime
         Assert.Equal(["p0"], group.Interrupted);
     }
 
+    [Theory]
+    [InlineData("count")]
+    [InlineData("byte")]
+    public async Task Instances_that_stop_above_a_quota_interrupt_only_their_own_partitions(string limit)
+    {
+        await using PartitionInstances group = new();
+        for (int i = 0; i < 4; i++)
+            group.Start(_client, Names(48));
+        await group.UntilCountsAsync(12, 12, 12, 12);
+        group.Interrupted.Clear();
+        await LimitAsync(limit, 1);
+
+        await group.RequestStopAsync(0);
+        await group.UntilAsync(() => group.CountOf(3419) + group.CountOf(3411) > 0);
+        await group.RequestStopAsync(1);
+        await group.UntilAsync(() => group.Owners.Values.All(static index => index > 1));
+        await RecipeFixture.UntilChildrenAsync(_client, Members, 2);
+        await LimitAsync(limit, 100_000);
+
+        await group.UntilAsync(() => group.Owners.Count == 48);
+        Assert.Equal((24, 0), (group.Interrupted.Count, group.CountOf(3411)));
+    }
+
+    [Fact]
+    public async Task After_a_leave_a_deleted_assignment_is_stored_again_when_the_locks_have_their_room()
+    {
+        var time = new ObservedTimeProvider();
+        await using PartitionInstances group = new();
+        group.Start(_client, Names(Partitions), time);
+        await group.UntilCountsAsync(Partitions);
+        group.Start(_client, Names(Partitions));
+        await group.UntilCountsAsync(6, 6);
+        await RecipeFixture.UntilChildrenAsync(_client, Assignment, 2);
+        await _client.DeleteRecursiveAsync("/work/assignment", includeEphemeral: true);
+
+        await group.RequestStopAsync(1);
+        await group.UntilCountsAsync(Partitions);
+
+        Assert.Null(await _client.ExistsAsync(Assignment));
+        await time.AdvanceToTimerAsync(AssignmentKeeper.ProbeInterval);
+        await RecipeFixture.UntilAsync(async () => await _client.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
+    }
+
     protected abstract Task<(IAsyncDisposable Server, CoordinationClient Client)> StartAsync();
 
     private static Task AdvanceUntilAsync(ObservedTimeProvider time, Func<Task<bool>> condition) => RecipeFixture.UntilAsync(
