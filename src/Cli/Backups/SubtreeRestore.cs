@@ -50,7 +50,11 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             try
             {
                 if (!isDryRun)
+                {
                     await ApplyAsync(client, plan, cancellationToken);
+                    await RestoredRoots.RenewKeptAclsAsync(client, [.. created], isInPlace: from == into, cancellationToken);
+                }
+
                 Report(into, plan, created.Distinct().Count(), overwritten.Count);
                 access?.Report();
                 if (access is null && created.Concat(overwritten).Any(path => OnServer(chroot, path) == ApplicationRegistry.RegistryPath.Value))

@@ -107,7 +107,7 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         await PlayAsync(root, Section);
         foreach (string directory in (string[])["/config/:config-history/acls", "/:config-history/acls-config"])
         {
-            await root.Ann.CreateOrSetAsync(directory, "");
+            await root.Ann.CreateOrSetAsync($"{directory}/key-OTHER", "");
             await root.Ann.SetAclAsync(directory, Acl.ReadOnly);
         }
 
@@ -235,6 +235,7 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         var other = new ConfigurationWriter(root.Outsider, "/config");
 
         string warning = (await other.SetAsync("A", "1")).Warning ?? "";
+        await root.Outsider.SetAclAsync("/config", Acl.Open);
         await other.SetAsync("B", "1");
         await root.Writer.SetAsync("C", "1");
         await root.Writer.SetAsync("E", "old");
@@ -265,19 +266,48 @@ public abstract class ProtectedValueContract(string server, TimeProvider? clock,
         Assert.Empty(await root.FindLeaksAsync());
     }
 
+    [Theory]
+    [InlineData("/config", "A:S:New")]
+    [InlineData("/config/A", "S:New")]
+    public async Task A_kept_ACL_outlives_an_inner_root_that_a_change_removes(string setter, string key)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
+        await PlayAsync(root, "set A:Vat 1; set A:S:Db old; protect A/S");
+        await new ConfigurationWriter(root.Ann, "/config/A").RemoveAsync("S:Db");
+        await PlayAsync(root, "rm A:Vat");
+
+        Assert.Empty((await new ConfigurationWriter(root.Ann, setter).SetAsync(key, "hunter1")).Warnings);
+        Assert.Empty(await root.FindLeaksAsync());
+    }
+
     [Fact]
-    public async Task A_kept_ACL_applies_again_after_its_deleted_root_is_imported()
+    public async Task A_writer_whose_chroot_is_the_removed_section_is_refused()
     {
         await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
         await PlayAsync(root, $"{Section}; rm Secrets");
-        string export = (await root.Tool.SucceedAsync("export", "/config")).Output;
+
+        CommandResult result = await root.Tool.RunAsync("config", "set", "Db", "hunter2", "--root", "/", "--server", $"{root.Server}/config/Secrets");
+
+        result.Expect(ExitCodes.Rejected, "Create the chroot");
+        Assert.Null(await root.Ann.ExistsAsync("/config/Secrets"));
+    }
+
+    [Theory]
+    [InlineData("/config", 0)]
+    [InlineData("/other", 1)]
+    public async Task A_kept_ACL_applies_again_only_after_its_own_deleted_root_is_imported(string source, int openValues)
+    {
+        await using ProtectedRoot root = await CreateAsync(WriterKind.Code, Acl.Open);
+        await PlayAsync(root, $"{Section}; rm Secrets");
+        await root.Ann.CreateAsync("/other");
+        string export = (await root.Tool.SucceedAsync("export", source)).Output;
         await root.Ann.DeleteRecursiveAsync("/config");
 
         root.Tool.WithInput(export);
-        await root.Tool.SucceedAsync("import", "-");
-        await PlayAsync(root, "set Secrets:Db hunter2");
+        await root.Tool.SucceedAsync("import", "-", "--to", "/config");
+        ConfigurationCommit commit = await root.Writer.SetAsync("Secrets:Db", "hunter2");
 
-        Assert.Empty(await root.FindLeaksAsync());
+        Assert.Equal((openValues, openValues), (commit.Warnings.Count, (await root.FindLeaksAsync()).Count));
     }
 
     [Fact]

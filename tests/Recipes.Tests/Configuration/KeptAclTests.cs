@@ -59,7 +59,8 @@ public sealed class KeptAclTests : HostFixture
     public async Task An_ACL_that_another_client_left_beside_a_protected_root_adds_no_permission(bool copiesRootAcl)
     {
         const string Directory = "/:config-history/acls-config";
-        await Writer.CreateAsync("/config", options: new() { Acl = Secret });
+        Znode root = await Writer.CreateAsync("/config", options: new() { Acl = Secret });
+        await Writer.CreateOrSetAsync($"{Directory}/{KeptAclPaths.MarkerOf(root.Stat)}", "");
         await Writer.CreateAsync(
             $"{Directory}/key-PASSWORD", options: new() { CreateParents = true, Acl = [.. Secret, new(Permissions.Write, "world", "anyone")] });
         if (copiesRootAcl)

@@ -61,8 +61,6 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
             start += count;
             progress?.Advance(count);
         }
-
-        await RestoredRoots.RenewKeptAclsAsync(client, [.. from write in writes where write.Kind == WriteKind.Create select write.Path], cancellationToken);
     }
 
     private static int BatchLength(IReadOnlyList<BatchedWrite> writes, int start, int limit)

@@ -4,17 +4,18 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Renews the ACLs that are kept beside an imported or restored configuration root. Writers ignore a directory that is older than its root.</summary>
+/// <summary>Ties the ACLs that are kept beside a configuration root to its imported or restored znode.</summary>
 internal static class RestoredRoots
 {
-    public static async Task RenewKeptAclsAsync(ICoordinationClient client, HashSet<ZnodePath> created, CancellationToken cancellationToken)
+    /// <param name="isInPlace">Whether the znodes have their original paths. Otherwise only the ACLs that came with them are theirs.</param>
+    public static async Task RenewKeptAclsAsync(ICoordinationClient client, HashSet<ZnodePath> created, bool isInPlace, CancellationToken cancellationToken)
     {
         IEnumerable<IGrouping<ZnodePath, ZnodePath>> areas =
             from path in created
             where !path.IsRoot
-            let directory = KeptAclPaths.DirectoriesOf(path)[^1]
-            where !created.Contains(path.Parent) || created.Contains(directory)
-            group directory by directory.Parent;
+            let directory = KeptAclPaths.Beside(path)
+            where (isInPlace && !created.Contains(path.Parent)) || created.Contains(directory)
+            group path by directory.Parent;
         await SubtreeWalker.PipelineAsync(areas, area => RenewAsync(client, area, cancellationToken)).CountAsync(cancellationToken);
     }
 
@@ -23,8 +24,13 @@ internal static class RestoredRoots
         try
         {
             IReadOnlyList<string> names = (await client.GetChildrenAsync(area.Key, cancellationToken)).Names;
-            foreach (ZnodePath directory in area.IntersectBy(names, static path => path.Name, StringComparer.Ordinal))
-                await client.BeginTransaction().Set(directory, default).CommitAsync(cancellationToken);
+            foreach (ZnodePath root in area.IntersectBy(names, static path => KeptAclPaths.Beside(path).Name, StringComparer.Ordinal))
+            {
+                ZnodeAcl directory = await client.GetAclAsync(KeptAclPaths.Beside(root), cancellationToken);
+                ZnodePath marker = directory.Path / KeptAclPaths.MarkerOf((await client.GetAclAsync(root, cancellationToken)).Stat);
+                await client.BeginTransaction().Create(marker, default, new() { Acl = directory.Entries }).CommitAsync(cancellationToken);
+            }
+
             return true;
         }
         catch (CoordinationException e) when (e.Code is ErrorCode.NoNode or ErrorCode.NoAuth)

@@ -38,6 +38,7 @@ internal sealed class ImportCommand : CliCommand
         ZnodeOptions.RejectCombination(call, _overwrite, _skip);
         string file = call.Get(_file);
         ExportFile export = ExportFile.Parse(await call.ReadTextAsync(file, cancellationToken), InputFile.NameOf(file), !call.Get(_noAcl));
+        ZnodePath source = export.Root;
         export = call.Get(_to) is { } to ? export.MoveTo(call.ResolvePath(to)) : export;
         ImportPlan plan = await ImportPlan.CreateAsync(call, export, cancellationToken);
         bool overwrite = call.Get(_overwrite);
@@ -53,7 +54,7 @@ internal sealed class ImportCommand : CliCommand
         bool dryRun = call.Get(_dryRun);
         await ConfirmReadersAsync(call, export, plan, cancellationToken);
         if (!dryRun)
-            await WriteAsync(call, plan, overwrite, cancellationToken);
+            await WriteAsync(call, plan, overwrite, isInPlace: export.Root == source, cancellationToken);
         else if (!call.Json)
             call.Output.Lines([.. plan.Missing.Select(static z => $"create {z.Path}"),
                 .. different.Select(path => $"{(overwrite ? "update" : "skip")} {path}")]);
@@ -95,7 +96,7 @@ internal sealed class ImportCommand : CliCommand
         }
     }
 
-    private static async Task WriteAsync(Invocation call, ImportPlan plan, bool overwrite, CancellationToken cancellationToken)
+    private static async Task WriteAsync(Invocation call, ImportPlan plan, bool overwrite, bool isInPlace, CancellationToken cancellationToken)
     {
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         List<BatchedWrite> writes = plan.ToWrites(overwrite);
@@ -121,6 +122,7 @@ internal sealed class ImportCommand : CliCommand
                 .CountAsync(CancellationToken.None);
         }
 
+        await RestoredRoots.RenewKeptAclsAsync(client, [.. plan.Missing.Select(static znode => znode.Path)], isInPlace, cancellationToken);
         await OpenZnodeWarning.WarnAsync(call, plan.Missing.Select(static znode => znode.Path), cancellationToken);
     }
 }

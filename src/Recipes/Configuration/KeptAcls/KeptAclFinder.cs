@@ -47,7 +47,7 @@ internal sealed class KeptAclFinder(ICoordinationClient client, ILookup<string?,
 
             ZnodePath innermost = location.Root.IsAtOrBelow(OnServer(target.Root)) ? location.Root : OnServer(target.Root);
             IReadOnlyList<Acl>? guard = await FindGuardAsync(innermost, directory.Path, cancellationToken);
-            bool hasEnded = HasEnded(await GetAsync(location.Root, cancellationToken), directory.Entries is [] ? znode : directory);
+            bool hasEnded = !await BelongsAsync(directory.Path, location.Root, cancellationToken);
             found.Add(new(znode, InChroot(znode.Path), directory, guard, hasEnded));
         }
 
@@ -56,7 +56,7 @@ internal sealed class KeptAclFinder(ICoordinationClient client, ILookup<string?,
 
     /// <summary>Whether a directory is left over from an earlier root at the same path.</summary>
     public async Task<bool> HasEndedAsync(ZnodePath root, ZnodePath directory, CancellationToken cancellationToken) =>
-        await GetAsync(OnServer(directory), cancellationToken) is { } znode && HasEnded(await GetAsync(OnServer(root), cancellationToken), znode);
+        await GetAsync(OnServer(directory), cancellationToken) is { } znode && !await BelongsAsync(znode.Path, OnServer(root), cancellationToken);
 
     /// <summary>Tries once to delete a kept ACL, unless the znode that has replaced it is gone again.</summary>
     public async Task DiscardAsync(KeptAcl kept, ZnodePath replacement, CancellationToken cancellationToken)
@@ -71,15 +71,13 @@ internal sealed class KeptAclFinder(ICoordinationClient client, ILookup<string?,
         }
     }
 
-    private static bool HasEnded(ZnodeAcl? root, ZnodeAcl kept) => root switch
-    {
-        null => true,
-        _ when root.Entries is [] || kept.Path.IsAtOrBelow(root.Path) => false,
-
-        // A directory has the readers of its root. If it denies a reader of a root whose ACL never changed, it is another root's.
-        _ when kept.Entries is [] => root.Stat.Aversion == 0,
-        _ => kept.Stat.Mzxid < root.Stat.Czxid,
-    };
+    private async Task<bool> BelongsAsync(ZnodePath directory, ZnodePath root, CancellationToken cancellationToken) =>
+        directory.IsAtOrBelow(root) || await GetAsync(root, cancellationToken) switch
+        {
+            null => false,
+            { Entries: [] } => true,
+            { Stat: var stat } => await GetAsync(directory / KeptAclPaths.MarkerOf(stat), cancellationToken) is not null,
+        };
 
     private async Task<IReadOnlyList<Acl>?> FindGuardAsync(ZnodePath root, ZnodePath directory, CancellationToken cancellationToken)
     {

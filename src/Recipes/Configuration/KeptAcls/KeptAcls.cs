@@ -36,8 +36,16 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
     }
 
     /// <summary>Fills <see cref="Steps"/>. The tree must have the ACLs of the znodes that the change creates.</summary>
-    public async Task PrepareAsync(ConfigurationPlan plan, IEnumerable<TransactionStep> change, CancellationToken cancellationToken)
+    public async Task PrepareAsync(ConfigurationPlan plan, List<TransactionStep> change, CancellationToken cancellationToken)
     {
+        // A transaction creates a missing chroot with the client's default ACL.
+        bool lacksChroot = stored.Root.IsRoot && stored.Znodes.GetValueOrDefault(stored.Root) is not { Stat.Czxid: not 0 };
+        if (lacksChroot && await FindAsync(new(stored.Root), cancellationToken) is { } section)
+        {
+            throw new CoordinationException(
+                ErrorCode.InvalidAcl, $"The chroot is a removed section. Nothing was changed. Create the chroot with the ACL of {section.Name}.", stored.Root);
+        }
+
         List<KeptAcl> replaced = [];
         foreach (TransactionStep step in change)
         {
@@ -52,9 +60,13 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
             }
         }
 
-        await LoadAsync(_kept.Select(TargetOf), cancellationToken);
-        foreach (ZnodePath path in _kept)
-            replaced.AddRange(await _finder.FindAsync(TargetOf(path), cancellationToken));
+        foreach (ZnodePath root in await FindInnerRootsAsync(change, cancellationToken))
+            await AdoptAsync(root, cancellationToken);
+
+        KeptAclTarget[] added = [.. _added.Keys.Select(key => new KeptAclTarget(stored.Root, key))];
+        await LoadAsync(added, cancellationToken);
+        foreach (KeptAclTarget target in added)
+            replaced.AddRange(await _finder.FindAsync(target, cancellationToken));
         _steps.AddRange(replaced.Where(IsOwn).Select(static old => old.Path!.Value).Distinct().Select(DeletionOf));
         if (_added.Count > 0)
             await AddAsync(await ChooseDirectoryAsync(cancellationToken), cancellationToken);
@@ -113,6 +125,44 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
             warnings.Add($"The earlier ACL of {path} no longer applies, because its root was deleted. If it holds a secret, set its ACL again.");
         _usedElsewhere.AddRange(from kept in all where !IsOwn(kept) select (kept, path));
         return all;
+    }
+
+    /// <summary>Returns the deleted znodes that have kept ACLs beside them.</summary>
+    private async Task<List<ZnodePath>> FindInnerRootsAsync(List<TransactionStep> change, CancellationToken cancellationToken)
+    {
+        ILookup<ZnodePath, ZnodePath> areas = change.Where(static step => step.Type == OpCode.Delete)
+            .ToLookup(static step => KeptAclPaths.Beside(step.Path).Parent, static step => step.Path);
+        await tree.LoadAsync(areas.Select(static area => area.Key), cancellationToken);
+        List<ZnodePath> roots = [];
+        foreach (IGrouping<ZnodePath, ZnodePath> area in areas)
+        {
+            if (await tree.GetStoredAsync(area.Key, cancellationToken) is [_, ..])
+                roots.AddRange(area.IntersectBy(await client.NamesAsync(area.Key, cancellationToken), static path => KeptAclPaths.Beside(path).Name));
+        }
+
+        return roots;
+    }
+
+    /// <summary>Keeps the ACLs of a deleted inner root under this root. They would otherwise end with it.</summary>
+    private async Task AdoptAsync(ZnodePath inner, CancellationToken cancellationToken)
+    {
+        ZnodePath directory = KeptAclPaths.Beside(inner);
+        if (await _finder.HasEndedAsync(inner, directory, cancellationToken))
+            return;
+
+        bool isComplete = await tree.GetStoredAsync(directory, cancellationToken) is not [];
+        IReadOnlyList<string> names = isComplete ? await client.NamesAsync(directory, cancellationToken) : [];
+        foreach (string key in names.Select(KeptAclPaths.KeyOf).OfType<string>())
+        {
+            KeptAcl? kept = (await _finder.FindAsync(new(inner, key), cancellationToken)).Find(static kept => !kept.HasEnded);
+            if (kept is not { Entries: [_, ..] } || AclTree.IsMasked(kept.Entries) || !IsGuardedLikeRoot(kept))
+                isComplete = false;
+            else if (_added.TryAdd($"{TargetOf(inner).Key}:{key}", kept.Entries))
+                _kept.Add(inner);
+        }
+
+        if (!isComplete)
+            WarnOfLoss($"a removed key under {inner}", $"It cannot be copied from {directory}.");
     }
 
     private void WarnOfLoss(string znodes, string reason) => warnings.Add(
@@ -175,6 +225,8 @@ internal sealed class KeptAcls(ICoordinationClient client, AclTree tree, StoredC
         IReadOnlyList<Acl> root = await tree.GetStoredAsync(stored.Root, cancellationToken) ?? Acl.Open;
         IReadOnlyList<Acl> acl = AclTree.IsOpen(root) || await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : HistoryPlacement.ForRevisions(root);
         _steps.Insert(0, new(OpCode.Create, directory, Acl: acl));
+        if (!directory.IsAtOrBelow(stored.Root))
+            _steps.Add(new(OpCode.Create, directory / KeptAclPaths.MarkerOf(stored.Znodes[stored.Root].Stat), Acl: acl));
         if (hasEnded)
             _steps.InsertRange(0, (await client.NamesAsync(directory, cancellationToken)).Select(name => directory / name).Append(directory).Select(DeletionOf));
 
