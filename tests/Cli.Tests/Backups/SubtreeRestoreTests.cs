@@ -45,6 +45,23 @@ public sealed class SubtreeRestoreTests
     }
 
     [Fact]
+    public async Task A_restored_configuration_root_gets_its_kept_ACLs_back()
+    {
+        Acl[] secret = [new(Permissions.All, "ip", "127.0.0.1")];
+        await using TestTool tool = await TestTool.StartAsync();
+        await tool.SucceedAsync("config", "set", "Password", "1");
+        await tool.Client.SetAclAsync("/config/Password", secret, cancellationToken: Cancellation);
+        await tool.SucceedAsync("config", "rm", "Password", "--yes");
+        string point = await CreateAsync(tool, "/later");
+        await tool.Client.DeleteAsync("/config", cancellationToken: Cancellation);
+
+        await tool.SucceedAsync("restore", tool.Server.DataDirectory, "--to", point, "--subtree", "/config");
+        await tool.SucceedAsync("config", "set", "Password", "2");
+
+        Assert.Equal(secret, (await tool.Client.GetAclAsync("/config/Password", Cancellation)).Entries);
+    }
+
+    [Fact]
     public async Task Restore_replaces_existing_znodes_only_with_overwrite_and_keeps_znodes_created_later()
     {
         await using TestTool tool = await TestTool.StartAsync();
