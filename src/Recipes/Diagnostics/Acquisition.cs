@@ -34,7 +34,7 @@ internal sealed class Acquisition : IDisposable
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 
     // An election reports its own failures, and recovers as a follower without acquiring anything.
-    private LockDenials? Denials => _recipe == RecipeNames.Latch ? null : ClientState.Of(_context.Client).LockDenials;
+    private LockDenials? Denials => _recipe == RecipeNames.Latch || !_context.ReportsDenials ? null : ClientState.Of(_context.Client).LockDenials;
 
     /// <summary>Records the identity and trace of the holder that the caller waits for.</summary>
     /// <param name="holder">The data of the holder's znode as text, or null if that znode is gone.</param>
@@ -56,8 +56,12 @@ internal sealed class Acquisition : IDisposable
         Denials?.Clear();
     }
 
-    /// <summary>Shows a failure in the client's health check if the servers denied the lock.</summary>
-    public void Failed(Exception failure) => Denials?.Failed(_context, failure);
+    /// <summary>Reports a failure to the client's health check and partitioners, if the servers denied the lock.</summary>
+    public void Failed(Exception failure)
+    {
+        Denials?.Failed(_context, failure);
+        ClientState.Of(_context.Client).WriteFailed(failure);
+    }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -30,9 +30,14 @@ internal sealed class Group : IGroup
     public async ValueTask<IReadOnlyList<GroupMember>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
+        return [.. (await ReadZnodesAsync(cancellationToken)).Select(ToMember)];
+    }
+
+    public async Task<IEnumerable<Znode>> ReadZnodesAsync(CancellationToken cancellationToken)
+    {
         IReadOnlyList<string> names = await _context.Client.NamesAsync(Path, cancellationToken);
         Znode?[] znodes = await Task.WhenAll(names.Select(name => _context.Client.TryGetAsync(Path / name, cancellationToken).AsTask()));
-        return [.. znodes.OfType<Znode>().Where(IsMember).Select(ToMember)];
+        return znodes.OfType<Znode>().Where(IsMember);
     }
 
     public IAsyncEnumerable<GroupView> WatchAsync(CancellationToken cancellationToken = default) => _views.ReadLatestAsync(

@@ -231,6 +231,7 @@ internal sealed class PersistentNode : IPersistentNode
         catch (Exception e) when (e is AuthenticationFailedException || !BackgroundLoop.IsClientClosed(e))
         {
             _stop.Token.ThrowIfCancellationRequested();
+            ClientState.Of(_context.Client).WriteFailed(e);
             error = e;
         }
 

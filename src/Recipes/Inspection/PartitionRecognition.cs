@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -9,17 +10,21 @@ internal sealed class PartitionRecognition(ZnodePath path)
     private readonly Dictionary<string, Znode> _members = new(StringComparer.Ordinal);
     private readonly Dictionary<string, LockDescription> _locks = new(StringComparer.Ordinal);
     private readonly Dictionary<long, FailureReport> _reports = [];
+    private readonly Dictionary<long, string> _identities = [];
     private PartitionAssignment _assignment = PartitionAssignment.None;
 
     /// <summary>Members before 0.8.0 look like those of any group, so only their locks reveal a partitioner.</summary>
     private bool IsPartitioner =>
-        _assignment.Shares.Length > 0 || _members.Values.Any(member => _locks.Count > 0 || PartitionMember.HasMarker(member.Data.Span));
+        _assignment.Shares.Length > 0 || _members.Keys.Any(id => _locks.Count > 0 || PartitionMember.HasMarker(id));
 
     public static bool MayBeMember(Znode znode) => (znode.Stat.EphemeralOwner != 0 || znode.Stat == default)
         && Guid.TryParseExact(znode.Path.Name, "D", out _) && znode.Path.Parent.Name == PartitionGroupView.GroupName;
 
     public static bool MayBeAssignment(Znode znode) => PartitionAssignment.MayBeAt(znode.Path)
         && (znode.Stat is { Cversion: not 0, DataLength: > 0 } || znode.Stat == default) && znode.Data.Span is [] or [0x1f, 0x8b, ..];
+
+    public static bool MayBeReference(Znode znode) => (znode.Stat.EphemeralOwner != 0 || znode.Stat == default)
+        && AssignmentReference.IsName(znode.Path.Name) && PartitionAssignment.MayBeAt(znode.Path.Parent);
 
     public static List<PartitionerDescription> Describe(Znode[] znodes, IEnumerable<LockDescription> locks, IEnumerable<FailureReport> reports)
     {
@@ -31,6 +36,8 @@ internal sealed class PartitionRecognition(ZnodePath path)
         if (found.Count == 0)
             return [];
 
+        foreach (Znode reference in znodes.Where(MayBeReference))
+            At(reference.Path.Parent.Parent.Parent)._identities[reference.Stat.EphemeralOwner] = Encoding.UTF8.GetString(reference.Data.Span);
         foreach (FailureReport report in reports.Where(static report => !report.IsElection))
             At(report.Path)._reports[report.SessionId] = report;
         foreach (LockDescription held in locks.Where(static held => held.Kind == RecipeKind.Mutex))
@@ -55,11 +62,11 @@ internal sealed class PartitionRecognition(ZnodePath path)
 
     private PartitionerDescription Describe()
     {
-        string[] digests = [.. _members.Values.Select(static member => PartitionMember.DigestIn(member.Data.Span)).Distinct(StringComparer.Ordinal)];
+        string[] digests = [.. _members.Values.Select(PartitionMember.DigestOf).Distinct(StringComparer.Ordinal)];
         Dictionary<string, Instance?> owners = Owners(usesAssignment: !Array.Exists(digests, PartitionMember.IsHashing));
         Dictionary<long, int> counts = owners.Values.OfType<Instance>().CountBy(static owner => owner.Session).ToDictionary();
         IEnumerable<PartitionerInstance> instances =
-            from instance in owners.Values.OfType<Instance>().Concat(_members.Values.Select(Instance.Of)).DistinctBy(static one => one.Session)
+            from instance in owners.Values.OfType<Instance>().Concat(_members.Values.Select(InstanceOf)).DistinctBy(static one => one.Session)
             let failing = _reports.GetValueOrDefault(instance.Session)?.Count ?? 0
             select new PartitionerInstance(instance.Identity, instance.Session, Math.Max(failing, counts.GetValueOrDefault(instance.Session)), failing);
         return new(
@@ -75,7 +82,7 @@ internal sealed class PartitionRecognition(ZnodePath path)
         IEnumerable<(string, Instance?)> assigned =
             from share in _assignment.Shares
             let member = _members.GetValueOrDefault(share.Owner)
-            let owner = member is null ? null : Instance.Of(member)
+            let owner = member is null ? null : InstanceOf(member)
             from name in share.Partitions
             select (name, owner);
         IEnumerable<(string, Instance?)> reported =
@@ -108,8 +115,12 @@ internal sealed class PartitionRecognition(ZnodePath path)
         return new(name, state, owner?.Identity, held, failure);
     }
 
-    private sealed record Instance(string Identity, long Session)
+    /// <summary>A member's identity is stored with the assignment. Without one, only its session names it.</summary>
+    private Instance InstanceOf(Znode member)
     {
-        public static Instance Of(Znode member) => new(PartitionMember.IdentityIn(member.Data.Span), member.Stat.EphemeralOwner);
+        long session = member.Stat.EphemeralOwner;
+        return new(_identities.GetValueOrDefault(session) ?? Invariant($"session 0x{session:x}"), session);
     }
+
+    private sealed record Instance(string Identity, long Session);
 }

@@ -14,7 +14,8 @@ public static class WorkInspector
     public static bool IsRelevant(Znode znode)
     {
         ArgumentNullException.ThrowIfNull(znode);
-        return FailureRecord.IsReport(znode.Path) || PartitionRecognition.MayBeMember(znode) || PartitionRecognition.MayBeAssignment(znode);
+        return FailureRecord.IsReport(znode.Path) || PartitionRecognition.MayBeMember(znode)
+            || PartitionRecognition.MayBeAssignment(znode) || PartitionRecognition.MayBeReference(znode);
     }
 
     /// <summary>Describes the work that the given znodes belong to, without contacting a server.</summary>

@@ -36,7 +36,7 @@ public sealed record PartitionerDescription(
     ZnodePath Path, IReadOnlyList<PartitionerInstance> Instances, IReadOnlyList<PartitionDescription> Partitions, bool IsComplete);
 
 /// <summary>Describes a member of a partitioner's group.</summary>
-/// <param name="Identity">The identity of the instance, by default its host name and process ID.</param>
+/// <param name="Identity">The identity of the instance, by default its host name and process ID. If that is not stored, it names the session.</param>
 /// <param name="SessionId">The ID of its session.</param>
 /// <param name="Partitions">The number of partitions that it owns.</param>
 /// <param name="Failing">The number of those that keep failing.</param>

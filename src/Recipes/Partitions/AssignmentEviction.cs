@@ -1,3 +1,4 @@
+using System.Text;
 using System.Threading.Channels;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -5,47 +6,39 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Deletes the stored assignment when a quota has no room for a member or a lock. The members remember it, so no partition moves. A move
+/// Deletes the stored assignment when a recipe of the client needs its room in a quota. The members remember it, so no partition moves. A move
 /// would release locks that the quota may not admit again.
 /// </summary>
-internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path)
+internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, string identity)
 {
-    private readonly Channel<bool> _wake = SignalChannel.Create();
+    /// <summary>Lets the members read a new assignment, and a move free its waiters' room. It ends before a refused recipe tries again.</summary>
+    public static readonly TimeSpan Delay = BackgroundLoop.RetryDelay / 2;
 
-    /// <summary>Wraps the receiver of one znode's attempts. A single refusal is ignored, because a move needs more room for a moment.</summary>
-    public Action<Exception?> Watch(Action<Exception?> attempted)
-    {
-        bool wasRefused = false;
-        return failure =>
-        {
-            bool isRefused = failure is CoordinationException { Code: ErrorCode.QuotaExceeded };
-            if (isRefused && wasRefused)
-                _wake.Writer.TryWrite(true);
-            wasRefused = isRefused;
-            attempted(failure);
-        };
-    }
+    // Room for what a lock or a registration stores besides an identity.
+    private const int ProbeMargin = 1024;
 
     /// <summary>Runs until it is canceled, and then throws.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        Channel<bool> wake = SignalChannel.Create();
+        using IDisposable refusals = ClientState.Of(context.Client).QuotaRefusals.Subscribe(_ => wake.Writer.TryWrite(true));
 
         // A failure needs no retry, because the next refusal wakes this loop again.
-        await foreach (bool _ in _wake.Reader.ReadAllAsync(stop))
-            await ((Task)EvictAsync(version: null, stop)).ConfigureAwait(RetryRules.NoThrow);
+        await foreach (bool _ in wake.Reader.ReadAllAsync(stop))
+            await MakeRoomAsync(stop).ConfigureAwait(RetryRules.NoThrow);
     }
 
-    /// <param name="version">The only version to delete, or null for any.</param>
+    /// <param name="version">The only version to delete.</param>
     /// <returns>False if the deletion is refused.</returns>
-    public async Task<bool> EvictAsync(int? version, CancellationToken stop)
+    public async Task<bool> EvictAsync(int version, CancellationToken stop)
     {
         ICoordinationClient client = context.Client;
         if (await client.TryGetAsync(path, stop) is { Stat.EphemeralOwner: 0 } znode && PartitionAssignment.Read(znode.Data) is not null)
         {
             IZnodeTransaction deletion = (await client.NamesAsync(path, stop)).Where(AssignmentReference.IsName)
                 .Aggregate(client.BeginTransaction(), (transaction, name) => transaction.Delete(path / name))
-                .Delete(path, version ?? znode.Stat.Version);
+                .Delete(path, version);
             TransactionOutcome outcome = await deletion.CommitAsync(stop);
             if (!outcome.Committed)
                 return outcome.Error is ErrorCode.NoNode or ErrorCode.BadVersion;
@@ -55,5 +48,28 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path)
 
         await AssignmentReference.FreeAsync(client, path.Parent, stop);
         return true;
+    }
+
+    private async Task MakeRoomAsync(CancellationToken stop)
+    {
+        Task delay = Task.Delay(Delay, context.Time, stop);
+        ZnodeStat? stored = await context.Client.ExistsAsync(path, stop);
+        await delay;
+        if (await IsQuotaFullAsync(stop))
+            await EvictAsync(stored?.Version ?? 0, stop);
+    }
+
+    /// <summary>Tries a create in a transaction that cannot commit. The refusal may have come from another quota, or may be over.</summary>
+    private async Task<bool> IsQuotaFullAsync(CancellationToken stop)
+    {
+        if (await context.Client.ExistsAsync(path.Parent, stop) is null)
+            return false;
+
+        byte[] data = new byte[ProbeMargin + Encoding.UTF8.GetByteCount(identity)];
+        TransactionOutcome outcome = await context.Client.BeginTransaction()
+            .Create(path.Parent / "probe", data, new() { Kind = CreateKind.Ephemeral })
+            .Check(path.Parent, int.MaxValue)
+            .CommitAsync(stop);
+        return outcome.Error == ErrorCode.QuotaExceeded;
     }
 }

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Threading.Channels;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
@@ -56,7 +57,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
-        await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, stop);
+        await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, view, stop);
         bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id);
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
@@ -67,16 +68,16 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         TimeSpan wait = _outdatedAt is { } since ? DelayOf(view, set) - context.Time.GetElapsedTime(since) : Timeout.InfiniteTimeSpan;
         bool isDue = isOutdated && wait <= TimeSpan.Zero;
         if (await _store.RetainAsync(view, !announced.UsesHashing && (isDue || view.IsStored), stop) is { } reason)
-            return await OnRefusedAsync(announced, reason, stop);
+            return await OnRefusedAsync(announced, set, reason, stop);
         if (!isDue)
             return wait;
 
         string? refusal = await _store.CorrectAsync(view, set, stop);
         _outdatedAt = null;
-        return refusal is null ? BackgroundLoop.RetryDelay : await OnRefusedAsync(announced, refusal, stop);
+        return refusal is null ? BackgroundLoop.RetryDelay : await OnRefusedAsync(announced, set, refusal, stop);
     }
 
-    private async Task<TimeSpan> OnRefusedAsync(PartitionGroupView view, string refusal, CancellationToken stop)
+    private async Task<TimeSpan> OnRefusedAsync(PartitionGroupView view, PartitionSet set, string refusal, CancellationToken stop)
     {
         _outdatedAt = null;
 
@@ -84,6 +85,13 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         bool canRemember = refusal == AssignmentStore.QuotaRefusal && view.HasOnlyLeaves;
         if (canRemember && (await eviction.EvictAsync(view.Version, stop) || view.IsRemembered))
             return BackgroundLoop.RetryDelay;
+
+        // Above the limit, no partition could move. The assignment's room may be enough to get under it.
+        if (refusal == AssignmentStore.QuotaRefusal && await _store.IsAboveByteQuotaAsync(set, stop))
+        {
+            await eviction.EvictAsync(view.Version, stop);
+            throw new CoordinationException(ErrorCode.QuotaExceeded, $"No partition can move, because {refusal}.", _store.Path);
+        }
 
         context.Logger.AssignmentRefused(_store.Path, refusal);
         _refusedAt = context.Time.GetTimestamp();
@@ -106,7 +114,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
     private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)
     {
-        await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), stop);
+        await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), state.View, stop);
         if (state.View.UsesHashing && state.View.Assignment is { Shares.Length: > 0 })
             await _store.ClearAsync(state.View, stop);
         await reference.RemoveAsync(stop);

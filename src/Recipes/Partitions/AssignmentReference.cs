@@ -1,13 +1,14 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>
-/// A member's empty, ephemeral child of the assignment's znode. That znode is a container, so the server deletes it after the last member
-/// has stopped or crashed.
+/// A member's ephemeral child of the assignment's znode, with its identity. That znode is a container, so the server deletes it after the
+/// last member has stopped or crashed.
 /// </summary>
-internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member)
+internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member, string identity)
 {
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
@@ -43,7 +44,7 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         _session = session;
         try
         {
-            await client.CreateAsync(_path.Value, default, Ephemeral, cancellationToken);
+            await client.CreateAsync(_path.Value, Encoding.UTF8.GetBytes(identity), Ephemeral, cancellationToken);
         }
         catch (ZnodeExistsException)
         {

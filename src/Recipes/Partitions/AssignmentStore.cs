@@ -13,6 +13,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     private const int LostRepliesAsEvidence = 3;
     private const int SmallestLimit = 1024;
     private const int ReplyOverhead = 128;
+    private const int SampledLocks = 32;
 
     private ReadOnlyMemory<byte> _latest;
     private (int Version, int Count) _lostReplies;
@@ -80,6 +81,22 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         }
     }
 
+    /// <summary>Whether a released lock would not be admitted again. The servers then refuse even a write that empties a holder's znode.</summary>
+    public async Task<bool> IsAboveByteQuotaAsync(PartitionSet set, CancellationToken cancellationToken)
+    {
+        foreach (string name in set.Keys.Take(SampledLocks).Select(set.NameOf))
+        {
+            ZnodePath guard = LockName.ToPath(group.Path.Parent / Partitioner.LocksName, name);
+            if (await client.NamesAsync(guard, cancellationToken) is [var holder, ..])
+            {
+                IZnodeTransaction probe = client.BeginTransaction().Set(guard / holder, default).Check(guard, int.MaxValue);
+                return (await probe.CommitAsync(cancellationToken)).Error == ErrorCode.QuotaExceeded;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Tries once to free the assignment's bytes.</summary>
     public async Task ClearAsync(PartitionGroupView view, CancellationToken cancellationToken) =>
         await client.BeginTransaction().Set(Path, default, view.Version).CommitAsync(cancellationToken);
@@ -101,8 +118,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     };
 
     private async Task<ImmutableDictionary<string, string>> ReadMembersAsync(CancellationToken cancellationToken) =>
-        (await group.GetMembersAsync(cancellationToken)).ToImmutableDictionary(
-            static member => member.Id, static member => PartitionMember.DigestIn(member.Data.Span), StringComparer.Ordinal);
+        (await group.ReadZnodesAsync(cancellationToken)).ToImmutableDictionary(static member => member.Path.Name, PartitionMember.DigestOf, StringComparer.Ordinal);
 
     private async Task WriteAsync(PartitionGroupView view, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {

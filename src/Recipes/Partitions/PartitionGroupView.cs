@@ -104,7 +104,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             }
             else if (change.After is { } znode && Group.IsMember(znode))
             {
-                _members = _members.SetItem(change.Path.Name, PartitionMember.DigestIn(znode.Data.Span));
+                _members = _members.SetItem(change.Path.Name, PartitionMember.DigestOf(znode));
                 _stats[change.Path.Name] = znode.Stat;
             }
             else

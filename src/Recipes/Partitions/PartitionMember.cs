@@ -1,57 +1,91 @@
 using System.Text;
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The znode of one member: a marker, the digest of its set and its identity. The length never changes, so a full quota allows an update.
+/// The znode of one member. Its name contains the digest of the member's first set, so a fixed list needs no bytes of a quota. Another digest
+/// is stored as its data. Without data, an odd version means that the member hashes.
 /// </summary>
-internal sealed class PartitionMember(RecipeContext context, Group group, string identity, Action<Exception?> attempted) : IAsyncDisposable
+internal sealed class PartitionMember(RecipeContext context, Group group, string firstDigest, Action<Exception?> attempted) : IAsyncDisposable
 {
     /// <summary>The digest of a member that hashes and does not publish its set, like every member before 0.8.0.</summary>
     public static readonly string Unknown = new('-', PartitionSet.DigestLength);
 
+    private const int HalfDigest = PartitionSet.DigestLength / 2;
+    private const int UuidVersionAt = 14;
+
     private PersistentNode? _node;
+    private bool _hasData;
     private string? _announced;
 
-    public string Id { get; } = Guid.NewGuid().ToString();
+    public string Id { get; } = NewId(firstDigest);
 
     public ZnodePath Path => group.Path / Id;
 
-    private static ReadOnlySpan<byte> Marker => "partitions/1 "u8;
+    /// <summary>Returns a random UUID of version 8 that begins and ends with the halves of a digest.</summary>
+    public static string NewId(string digest)
+    {
+        string random = Guid.NewGuid().ToString();
+        return $"{digest[..HalfDigest]}{random[HalfDigest..UuidVersionAt]}8{random[(UuidVersionAt + 1)..^HalfDigest]}{digest[HalfDigest..]}";
+    }
 
-    public static string DigestIn(ReadOnlySpan<byte> data) => data.StartsWith(Marker) && data.Length >= Marker.Length + PartitionSet.DigestLength
-        ? Encoding.ASCII.GetString(data.Slice(Marker.Length, PartitionSet.DigestLength))
-        : Unknown;
+    /// <summary>Whether an ID is one of <see cref="NewId"/>. Members before 0.8.0 have UUIDs of version 4.</summary>
+    public static bool HasMarker(string id) => Guid.TryParseExact(id, "D", out Guid uuid) && uuid.Version == 8;
 
-    public static bool HasMarker(ReadOnlySpan<byte> data) => data.StartsWith(Marker) && data.Length > Marker.Length + PartitionSet.DigestLength;
+    public static string DigestOf(Znode member)
+    {
+        string id = member.Path.Name;
+        if (!HasMarker(id))
+            return Unknown;
+        if (!member.Data.IsEmpty)
+            return member.Data.Length < PartitionSet.DigestLength ? Unknown : Encoding.ASCII.GetString(member.Data.Span[..PartitionSet.DigestLength]);
 
-    public static string IdentityIn(ReadOnlySpan<byte> data) =>
-        Encoding.UTF8.GetString(HasMarker(data) ? data[(Marker.Length + PartitionSet.DigestLength + 1)..] : data);
+        string first = id[..HalfDigest] + id[^HalfDigest..];
+        return int.IsOddInteger(member.Stat.Version) ? AsHashing(first) : first;
+    }
 
     /// <summary>Marks a digest, so that the group hashes. The rest of it still tells sets apart.</summary>
     public static string AsHashing(string digest) => $"-{digest[1..]}";
 
     public static bool IsHashing(string digest) => digest.StartsWith('-');
 
-    /// <summary>Publishes a digest. The first call joins the group in the background.</summary>
-    public async Task AnnounceAsync(string digest, CancellationToken cancellationToken)
+    /// <summary>Publishes a digest. The first call joins the group in the background. Call it for each view, because a rejoin resets the version.</summary>
+    public async Task AnnounceAsync(string digest, PartitionGroupView view, CancellationToken cancellationToken)
     {
+        _node ??= new PersistentNode(context, Path, data: default, new() { ReplacesIfDenied = true }, attempted);
+        bool needsNoData = !_hasData && AsHashing(digest) == AsHashing(firstDigest);
+        if (needsNoData && (view.Members.GetValueOrDefault(Id, digest) == digest || await TryAnnounceByVersionAsync(digest, cancellationToken)))
+            return;
+
         // A replaced znode is absent for a moment, which moves hashed partitions. Do not repeat that for every new set.
-        if (_node is { WasReplaced: true } && IsHashing(digest) && digest != _announced)
+        if (_node.WasReplaced && IsHashing(digest) && digest != _announced)
             digest = Unknown;
         if (digest == _announced)
             return;
 
         // If the update fails, the znode can have either digest.
         _announced = null;
-        byte[] data = [.. Marker, .. Encoding.UTF8.GetBytes($"{digest} {identity}")];
-        if (_node is null)
-            _node = new PersistentNode(context, Path, data, new() { ReplacesIfDenied = true }, attempted);
-        else
-            await _node.SetAsync(data, cancellationToken);
+        _hasData = true;
+        await _node.SetAsync(Encoding.ASCII.GetBytes(digest), cancellationToken);
         _announced = digest;
     }
 
     public ValueTask DisposeAsync() => _node?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>Returns false if the write is denied. A conflict needs no retry, because its cause produces another view.</summary>
+    private async Task<bool> TryAnnounceByVersionAsync(string digest, CancellationToken cancellationToken)
+    {
+        if (await context.Client.TryGetAsync(Path, cancellationToken) is not { } znode || DigestOf(znode) == digest)
+            return true;
+
+        TransactionOutcome outcome = await context.Client.BeginTransaction().Set(Path, default, znode.Stat.Version).CommitAsync(cancellationToken);
+        return outcome.Error switch
+        {
+            ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode => true,
+            ErrorCode.NoAuth => false,
+            _ => throw new CoordinationException(outcome.Error, $"Cannot write {Path}: {outcome.Error}.", Path),
+        };
+    }
 }

@@ -6,15 +6,16 @@ namespace Coordination.Recipes;
 
 /// <summary>Runs the application's work under a partition's lock, and restarts it while the partition is assigned to this member.</summary>
 internal sealed class PartitionRunner(
-    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work,
-    AssignmentEviction eviction, FailureTracker failures)
+    RecipeContext context, ZnodePath path, PartitionedServiceOptions options, Func<Partition, CancellationToken, Task> work, FailureTracker failures)
 {
+    // The loop that acquires a lock reports a denial, and withdraws it when the partition moves.
+    private readonly RecipeContext _lockContext = context with { ReportsDenials = false };
     private readonly LockOptions _lockOptions = new LockOptions { Identity = options.Identity, Policy = options.Policy }.AsPart();
     private readonly Backoff _restart = new(options.RestartDelay, options.MaxRestartDelay);
 
     public async Task RunAsync(string name, CancellationToken ended)
     {
-        var guard = new DistributedLock(context, name, LockName.ToPath(path / Partitioner.LocksName, name), _lockOptions);
+        var guard = new DistributedLock(_lockContext, name, LockName.ToPath(path / Partitioner.LocksName, name), _lockOptions);
         using IDisposable assigned = Disposable.Create(name, failures.Forget);
         TimeSpan backoff = TimeSpan.Zero;
         while (!ended.IsCancellationRequested)
@@ -81,7 +82,7 @@ internal sealed class PartitionRunner(
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         using BackgroundLoop loop = context.Loop($"Acquiring a partition of {path}");
-        loop.Attempted = eviction.Watch(failure => failures.RecordAttempt(guard.Name, failure));
+        loop.Attempted = failure => failures.RecordAttempt(guard.Name, failure);
         try
         {
             return (LockHandle)await loop.RetryAsync(() => guard.AcquireAsync(cancellationToken: cancellationToken).AsTask(), cancellationToken);

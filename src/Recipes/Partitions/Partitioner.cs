@@ -35,22 +35,16 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         string identity = options.Identity ?? RecipeContext.DefaultIdentity;
         using var failures = new FailureTracker(context, RecipeNames.Partition, path, identity);
         void RecordJoin(Exception? failure) => failures.RecordAttempt(FailureTracker.AllPartitions, failure);
-        var eviction = new AssignmentEviction(context, PartitionAssignment.PathOf(path));
-        var member = new PartitionMember(context, _group, identity, eviction.Watch(RecordJoin));
-        var ownership = new PartitionOwnership(member.Id);
-        var reference = new AssignmentReference(context.Client, PartitionAssignment.PathOf(path), member.Id);
-        var keeper = new AssignmentKeeper(context, _group, member, reference, eviction);
-        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, eviction, failures).RunAsync);
+        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, failures).RunAsync);
         using var hashing = new HashingReport(context, path);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task keeping = Task.WhenAll(keeper.RunAsync(stop.Token), eviction.RunAsync(stop.Token));
+        PartitionMembership? membership = null;
         try
         {
             await context.StandByUnderBuildToolAsync(cancellationToken);
             await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
-                keeper.Update(state);
-                workers.RunOnly(ownership.Update(state.View, state.Set));
+                membership ??= new(context, _group, identity, state.Set, RecordJoin);
+                workers.RunOnly(membership.Update(state));
                 hashing.Update(state.View);
             }
         }
@@ -60,13 +54,10 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         }
         finally
         {
-            Task stopped = workers.StopAsync();
-            await stop.CancelAsync();
-            await keeping.ConfigureAwait(RetryRules.NoThrow);
-
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
-            await member.DisposeAsync();
-            await context.Cleanups.WaitAsync(reference.RemoveAsync(CancellationToken.None), context.Client.Session.Lost);
+            Task stopped = workers.StopAsync();
+            if (membership is not null)
+                await membership.DisposeAsync();
             await stopped;
         }
     }

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Reactive;
+using System.Reactive.Subjects;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -15,6 +17,9 @@ internal sealed class ClientState
     public Admission Admission { get; } = new();
 
     public LockDenials LockDenials { get; } = new();
+
+    /// <summary>Emits when a quota refuses a lock, an election or a registration. Several threads can emit at once.</summary>
+    public Subject<Unit> QuotaRefusals { get; } = new();
 
     public HolderReport HolderReport { get; } = new();
 
@@ -33,4 +38,10 @@ internal sealed class ClientState
     public bool ServerLacksWhoAmI { get; set; }
 
     public static ClientState Of(ICoordinationClient client) => OfClients.GetValue(client, static _ => new());
+
+    public void WriteFailed(Exception failure)
+    {
+        if (failure is CoordinationException { Code: ErrorCode.QuotaExceeded })
+            QuotaRefusals.OnNext(default);
+    }
 }

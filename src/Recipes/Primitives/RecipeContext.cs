@@ -22,6 +22,9 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     /// <summary>The default data of a lock's contender: the default identity and the application's name.</summary>
     public ContenderIdentity LockIdentity { get; private init; } = ProgramIdentity;
 
+    /// <summary>Whether a denied lock degrades the client's health check. See <see cref="LockDenials"/>.</summary>
+    public bool ReportsDenials { get; init; } = true;
+
     public CleanupWait Cleanups { get; private init; } = new(Client, Time);
 
     public ForeignChildReport ForeignChildren { get; } = new(Client, Logger, Time);

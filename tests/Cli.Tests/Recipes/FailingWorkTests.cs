@@ -48,13 +48,13 @@ public sealed class FailingWorkTests
     public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_a_released_member_hides_the_list()
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
-        var member = Guid.NewGuid();
-        await CreateAsync(tool, $"/w/members/{member}", "partitions/1 0123456789abcdef web-2");
+        const string member = "01234567-1111-8111-9111-111189abcdef";
+        await CreateAsync(tool, $"/w/members/{member}", "");
         await CreateAsync(tool, "/w/partitions/eu/5%25/_c_1-lock-0000000001", "web-1");
         await CreateAsync(tool, "/w/partitions/eu/5%25/_c_2-lock-0000000002", "web-2");
         await CreateAsync(tool, $"/team/members/{member}", "an ordinary group");
         await CreateAsync(tool, "/:config-status/failing-work/damaged", """{"path":"/w","instance":"x","count":1,"failures":[null]}""");
-        await CreateAsync(tool, $"/w/assignment/current/{member}.1", "");
+        await CreateAsync(tool, $"/w/assignment/current/{member}.1", "web-2");
         await tool.Client.SetAsync("/w/assignment/current", Gzip($$"""
             {"version":1,"shares":[{"owner":"{{member}}","sets":["0123456789abcdef"],"partitions":["eu/5%","resting"]},
             {"owner":"gone","sets":["0123456789abcdef"],"partitions":["orphan"]}]}

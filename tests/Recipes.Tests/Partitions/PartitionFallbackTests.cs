@@ -48,26 +48,6 @@ public sealed class PartitionFallbackTests
     }
 
     [Theory]
-    [InlineData(PartitionInstances.Assignment, true)]
-    [InlineData("/work/assignment", false)]
-    public async Task The_assignment_is_deleted_if_it_leaves_no_room_for_the_locks(string obstacle, bool limitsBytes)
-    {
-        await using var fixture = new FakeFixture();
-        FakeClient client = fixture.NewClient();
-        client.Before = (operation, path, _) =>
-            operation == "create" && path.IsAtOrBelow("/work/partitions")
-            && fixture.Tree.Find(obstacle) is { } znode && !(limitsBytes && znode.Data.IsEmpty)
-                ? throw new CoordinationException(ErrorCode.QuotaExceeded, "Full.")
-                : Task.CompletedTask;
-        var time = new ObservedTimeProvider();
-        await using PartitionInstances group = new(time);
-        group.Start(client, Names);
-
-        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => group.Owners.Count == Names.Length && group.CountOf(3419) > 0, "all partitions run");
-        Assert.Equal((1, 0), (group.CountOf(3419), group.CountOf(3411)));
-    }
-
-    [Theory]
     [InlineData(7, false)]
     [InlineData(8, true)]
     public void A_deleted_assignment_is_stored_again_only_by_a_member_that_has_missed_a_write(long lastWrite, bool isStored)
@@ -150,7 +130,7 @@ public sealed class PartitionFallbackTests
         PartitionGroupView view = await PartitionGroupView.Observe(RecipeContext.Of(client), members, static _ => { })
             .WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
         Assert.Equal(view.Written, view.Directory!.Stat.Mzxid);
-        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer"));
+        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer", "web-1"));
 
         await store.CorrectAsync(view with { Members = view.Members.Remove(view.Members.Keys.First()) }, new(Names), CancellationToken.None);
         await store.CorrectAsync(view with { Assignment = PartitionAssignment.None, Version = 0 }, new(Names), CancellationToken.None);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>Runs the members of one partitioner, and records their work. Disposal fails if any work has overlapped.</summary>
-internal sealed class PartitionInstances(TimeProvider? time = null) : IAsyncDisposable
+internal sealed class PartitionInstances(TimeProvider? time = null, string path = PartitionInstances.Path) : IAsyncDisposable
 {
     public const string Path = "/work";
     public const string Members = "/work/members";
@@ -40,7 +40,7 @@ internal sealed class PartitionInstances(TimeProvider? time = null) : IAsyncDisp
         int index = _instances.Count;
         var stop = new CancellationTokenSource();
         var context = new RecipeContext(client, new FakeLogger(Log), RecipeMetrics.None, clock ?? time ?? TimeProvider.System);
-        var partitioner = new Partitioner(context, Path, source, new LockOptions());
+        var partitioner = new Partitioner(context, path, source, new LockOptions());
         _instances.Add((stop, partitioner.RunAsync((partition, token) => WorkAsync(index, partition.Name, token), stop.Token)));
     }
 

@@ -64,8 +64,8 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
     public async Task Neither_hung_work_nor_a_crashed_member_delays_other_partitions()
     {
         // This member is the first that should write, but never does.
-        byte[] marker = Encoding.UTF8.GetBytes($"partitions/1 {new PartitionSet(Names(12)).Digest} crashed");
-        await using IPersistentNode crashed = _two.CreateGroup(Members).Join("0", marker);
+        byte[] digest = Encoding.UTF8.GetBytes(new PartitionSet(Names(12)).Digest);
+        await using IPersistentNode crashed = _two.CreateGroup(Members).Join(PartitionMember.NewId(new('0', PartitionSet.DigestLength)), digest);
         await crashed.WaitUntilPresentAsync();
         await using PartitionInstances group = new();
         group.Start(_one, Names(12));
@@ -152,13 +152,30 @@ public abstract class PartitionSharingContract(RecipeFixture fixture) : RecipeCo
         group.Start(_one, Names(6));
 
         await group.UntilCountsAsync(6);
-        GroupMember member = Assert.Single(await _one.CreateGroup(Members).GetMembersAsync());
-        Assert.True(PartitionMember.IsHashing(PartitionMember.DigestIn(member.Data.Span)));
+        Znode member = Assert.Single(await new Group(RecipeContext.Of(_one), Members).ReadZnodesAsync(CancellationToken.None));
+        Assert.True(PartitionMember.IsHashing(PartitionMember.DigestOf(member)));
+        Assert.True(member.Data.IsEmpty);
 
         await _one.SetAclAsync(Assignment, Acl.Open);
         await time.AdvanceToTimerAsync(AssignmentKeeper.ProbeInterval);
         await RecipeFixture.UntilAsync(async () => await _one.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
         Assert.Contains("cannot read", Assert.Single(group.Log.Problems()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_that_hashes_says_so_again_after_it_has_rejoined()
+    {
+        await _one.CreateOrSetAsync(Assignment, "a note");
+        await using PartitionInstances group = new();
+        group.Start(_one, Names(3));
+        await group.UntilCountsAsync(3);
+        string member = $"{Members}/{Assert.Single(await RecipeFixture.ChildrenAsync(_one, Members))}";
+
+        await _two.DeleteAsync(member);
+
+        await RecipeFixture.UntilAsync(
+            async () => await _two.TryGetAsync(member) is { } znode && PartitionMember.IsHashing(PartitionMember.DigestOf(znode)), "the member hashes");
+        await group.UntilCountsAsync(3);
     }
 
     [Fact]
