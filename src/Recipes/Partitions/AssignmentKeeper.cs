@@ -86,11 +86,12 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         if (canRemember && (await eviction.EvictAsync(view.Version, stop) || view.IsRemembered))
             return BackgroundLoop.RetryDelay;
 
-        // Above the limit, no partition could move. The assignment's room may be enough to get under it.
+        // Above the limit, no partition could move. The room of the client's assignments may be enough to get under it.
         if (refusal == AssignmentStore.QuotaRefusal && await _store.IsAboveByteQuotaAsync(set, stop))
         {
-            await eviction.EvictAsync(view.Version, stop);
-            throw new CoordinationException(ErrorCode.QuotaExceeded, $"No partition can move, because {refusal}.", _store.Path);
+            var full = new CoordinationException(ErrorCode.QuotaExceeded, "A byte quota is exceeded. Delete data, or raise the quota.", _store.Path);
+            ClientState.Of(context.Client).WriteFailed(full);
+            throw full;
         }
 
         context.Logger.AssignmentRefused(_store.Path, refusal);

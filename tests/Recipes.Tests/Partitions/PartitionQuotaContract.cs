@@ -176,8 +176,8 @@ public abstract class PartitionQuotaContract : IAsyncLifetime
         group.Start(_client, Names(Partitions));
         await time.AdvanceUntilAsync(RetryDelay, () => group.CountOf(3411) + group.CountOf(3010) >= 3, "all instances are refused");
 
-        Assert.Equal((0, 0, 1), (group.Interrupted.Count, group.CountOf(3411), group.CountOf(3419)));
-        Assert.NotEmpty(HealthProblem.Of(_client));
+        Assert.Equal((0, 0), (group.Interrupted.Count, group.CountOf(3411)));
+        await group.UntilAsync(() => HealthProblem.Of(_client).Length > 0);
         await LimitAsync("byte", 100_000);
         await time.AdvanceUntilAsync(RetryDelay, () => IsEven(3) && HealthProblem.Of(_client).Length == 0, "three instances share the partitions");
 
