@@ -12,17 +12,24 @@ internal sealed record PartitionState(PartitionGroupView View, PartitionSet Set)
 /// Publishes a member's set, and corrects the stored assignment when it is outdated. Every member does this, so a crashed one blocks nothing.
 /// A member whose write is refused makes the group hash.
 /// </summary>
-internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member, AssignmentReference reference, AssignmentEviction eviction)
+/// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
+internal sealed class AssignmentKeeper(
+    RecipeContext context, Group group, PartitionMember member, AssignmentReference reference, AssignmentEviction eviction, bool isTemporary)
 {
     public static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>How long a member lets others write first, because they may remember a later assignment.</summary>
+    private static readonly TimeSpan Deference = TimeSpan.FromSeconds(2);
+
     private readonly Channel<bool> _wake = SignalChannel.Create();
     private readonly AssignmentStore _store = new(context.Client, group, reference);
+    private readonly AssignmentExpiry? _expiry = isTemporary ? new(context.Time, eviction, member.Id) : null;
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
+    private long? _unwritable;
 
     public void Update(PartitionState state)
     {
@@ -47,7 +54,9 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     {
         try
         {
-            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
+            TimeSpan? expires = _expiry is null ? null : await _expiry.StepAsync(state.View, stop);
+            TimeSpan next = await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
+            return expires is { } due && (due < next || next == Timeout.InfiniteTimeSpan) ? due : next;
         }
         catch (Exception e) when (RetryRules.IsTransient(e))
         {
@@ -58,7 +67,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
         await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, view, stop);
-        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id);
+        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id) && !(isTemporary && view.HasOnly(member.Id));
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
         _outdatedAt = isOutdated ? _outdatedAt ?? context.Time.GetTimestamp() : null;
@@ -84,7 +93,10 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         // Hashing would release locks that the quota may not admit again. A remembered assignment survives a leave without a write.
         bool canRemember = refusal == AssignmentStore.QuotaRefusal && view.HasOnlyLeaves;
         if (canRemember && (await eviction.EvictAsync(view.Version, stop) || view.IsRemembered))
+        {
+            _unwritable = view.Written;
             return BackgroundLoop.RetryDelay;
+        }
 
         // Above the limit, no partition could move. The room of the client's assignments may be enough to get under it.
         if (refusal == AssignmentStore.QuotaRefusal && await _store.IsAboveByteQuotaAsync(set, stop))
@@ -102,15 +114,18 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     /// <summary>Staggers the members, so that usually only the first uploads the assignment.</summary>
     private TimeSpan DelayOf(PartitionGroupView view, PartitionSet set)
     {
-        // The room that a leave has freed in a quota is for the locks first.
+        // The space that a leave has freed in a full quota is for the locks first.
         bool isCovered = view.Assignment!.Covers(set.Digest);
-        if (isCovered && view is { IsRemembered: true, HasOnlyLeaves: true })
+        bool isQuotaFull = view.IsRemembered && (!isTemporary || _unwritable == view.Written);
+        if (isCovered && isQuotaFull && view.HasOnlyLeaves)
             return ProbeInterval;
+        if (view.HasMissedWrite)
+            return Deference;
         if (isCovered)
             return Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0));
 
         // A member whose set is missing cannot rely on another, but an older member may remember a deleted assignment.
-        return view is { IsStored: false, Assignment.Shares: [] } && view.Oldest != member.Id ? 5 * Stagger : TimeSpan.Zero;
+        return view is { IsStored: false, Assignment.Shares: [] } && view.Oldest != member.Id ? Deference : TimeSpan.Zero;
     }
 
     private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)

@@ -49,6 +49,9 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     public bool HasUnequalSets => Members.Values
         .Where(static digest => digest != PartitionMember.Unknown).DistinctBy(PartitionMember.AsHashing, StringComparer.Ordinal).Skip(1).Any();
 
+    /// <summary>Whether the group has no other member, and does not hash.</summary>
+    public bool HasOnly(string member) => Members.Count == 1 && Members.ContainsKey(member) && !UsesHashing;
+
     /// <summary>Watches the members and the assignment until the client is disposed, and then fails.</summary>
     public static IObservable<PartitionGroupView> Observe(RecipeContext context, Group group, Action<Exception> interrupted)
     {
@@ -62,7 +65,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             .Scan(static (previous, view) => view.After(previous));
     }
 
-    /// <summary>Keeps a deleted assignment in effect. It is stored again only when the members change, so that a quota gets its room back.</summary>
+    /// <summary>Keeps a deleted assignment in effect. It is stored again only when the members change, so that it uses no quota meanwhile.</summary>
     public PartitionGroupView After(PartitionGroupView previous)
     {
         bool isDeleted = !IsStored && Assignment is { Shares: [] } && previous.Assignment is { Shares.Length: > 0 };
@@ -76,7 +79,10 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             return null;
 
         PartitionAssignment next = UsesHashing ? PartitionAssignment.None : PartitionAssignor.Next(Assignment, Members, own);
-        return next.IsSameAs(Assignment) && !HasMissedWrite ? null : next;
+
+        // A new member needs the assignment even if it gets no partition.
+        bool isUnknownToSome = HasMissedWrite || (IsRemembered && Announced > Written);
+        return next.IsSameAs(Assignment) && !isUnknownToSome ? null : next;
     }
 
     /// <summary>A denied read is a value and no failure, because the group can hash without the assignment.</summary>

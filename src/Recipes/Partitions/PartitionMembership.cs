@@ -13,16 +13,17 @@ internal sealed class PartitionMembership : IAsyncDisposable
     private readonly AssignmentKeeper _keeper;
     private readonly Task _keeping;
 
+    /// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
     /// <param name="attempted">Receives every failure to join, and null for every success.</param>
-    public PartitionMembership(RecipeContext context, Group group, string identity, PartitionSet first, Action<Exception?> attempted)
+    public PartitionMembership(RecipeContext context, Group group, string identity, PartitionSet first, bool isTemporary, Action<Exception?> attempted)
     {
         ZnodePath assignment = PartitionAssignment.PathOf(group.Path.Parent);
         var eviction = new AssignmentEviction(context, assignment, identity);
         _context = context;
         _member = new(context, group, first.Digest, attempted);
-        _ownership = new(_member.Id);
+        _ownership = new(_member.Id, isTemporary);
         _reference = new(context.Client, assignment, _member.Id, identity);
-        _keeper = new(context, group, _member, _reference, eviction);
+        _keeper = new(context, group, _member, _reference, eviction, isTemporary);
         _keeping = Task.WhenAll(_keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));
     }
 

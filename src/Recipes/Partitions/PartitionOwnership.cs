@@ -4,7 +4,8 @@ namespace Coordination.Recipes;
 
 /// <summary>Decides which partitions one member runs. It runs only what it lists.</summary>
 /// <param name="self">The ID of the member.</param>
-internal sealed class PartitionOwnership(string self)
+/// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
+internal sealed class PartitionOwnership(string self, bool isTemporary = false)
 {
     private string[] _owned = [];
     private Ranking? _ranking;
@@ -18,8 +19,12 @@ internal sealed class PartitionOwnership(string self)
 
     private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set)
     {
+        if (isTemporary && view.HasOnly(self))
+            return set.Keys;
+
+        // After a leave, every member computes the same next assignment. Any other change waits for a write.
         if (view.IsRemembered)
-            return view.Assignment!.Shares.SelectMany(share => PartOf(share, view.Members));
+            return view.HasOnlyLeaves ? PartitionAssignor.Next(view.Assignment!, view.Members, set).PartitionsOf(self) : _owned;
 
         // A group that stops hashing continues its work until the first assignment is stored.
         if (!view.UsesHashing)
@@ -31,16 +36,6 @@ internal sealed class PartitionOwnership(string self)
         if (_ranking is null || _ranking.Partitions != set.Keys)
             _ranking = new(self, set.Keys);
         return _ranking.WonAmong(view.Members);
-    }
-
-    /// <summary>Hashes the share of a member that has left among the members that list it.</summary>
-    private IEnumerable<string> PartOf(PartitionShare share, ImmutableDictionary<string, string> members)
-    {
-        if (members.ContainsKey(share.Owner))
-            return share.Owner == self ? share.Partitions : [];
-
-        string[] heirs = [.. members.Keys.Where(id => share.Sets.Contains(members[id], StringComparer.Ordinal))];
-        return share.Partitions.Where(partition => RendezvousHash.OwnerOf(heirs, partition) == self);
     }
 
     /// <summary>

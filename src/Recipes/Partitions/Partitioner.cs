@@ -15,11 +15,11 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
     public const string LocksName = "partitions";
 
     private readonly Group _group = new(context, path / PartitionGroupView.GroupName);
+    private readonly bool _hasTemporaryAssignment;
 
+    // Applications may have sized a quota for this form before 0.8.0, when it stored only members and locks.
     public Partitioner(RecipeContext context, ZnodePath path, IEnumerable<string> partitions, LockOptions options)
-        : this(context, path, Observable.Return(Checked(partitions)), options)
-    {
-    }
+        : this(context, path, Observable.Return(Checked(partitions)), options) => _hasTemporaryAssignment = true;
 
     public Partitioner(RecipeContext context, ZnodePath path, IObservable<IEnumerable<string>> partitions, LockOptions options)
         : this(context, path, partitions ?? throw new ArgumentNullException(nameof(partitions)), WithoutBackoff(options))
@@ -43,7 +43,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
             await context.StandByUnderBuildToolAsync(cancellationToken);
             await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
-                membership ??= new(context, _group, identity, state.Set, RecordJoin);
+                membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, RecordJoin);
                 workers.RunOnly(membership.Update(state));
                 hashing.Update(state.View);
             }

@@ -35,14 +35,11 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
         return source;
     }
 
-    public void Start(ICoordinationClient client, IObservable<string[]> source, TimeProvider? clock = null)
-    {
-        int index = _instances.Count;
-        var stop = new CancellationTokenSource();
-        var context = new RecipeContext(client, new FakeLogger(Log), RecipeMetrics.None, clock ?? time ?? TimeProvider.System);
-        var partitioner = new Partitioner(context, path, source, new LockOptions());
-        _instances.Add((stop, partitioner.RunAsync((partition, token) => WorkAsync(index, partition.Name, token), stop.Token)));
-    }
+    public void Start(ICoordinationClient client, IObservable<string[]> source, TimeProvider? clock = null) =>
+        Run(new(ContextOf(client, clock), path, source, new LockOptions()));
+
+    public void StartFixed(ICoordinationClient client, string[] names, TimeProvider? clock = null) =>
+        Run(new(ContextOf(client, clock), path, names, new LockOptions()));
 
     public Task RequestStopAsync(int index) => _instances[index].Stop.CancelAsync();
 
@@ -59,6 +56,16 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
         await Task.WhenAll(_instances.Select(static instance => instance.Running)).WaitAsync(Hang.Limit);
         _instances.ForEach(static instance => instance.Stop.Dispose());
         Assert.Empty(_overlaps);
+    }
+
+    private RecipeContext ContextOf(ICoordinationClient client, TimeProvider? clock) =>
+        new(client, new FakeLogger(Log), RecipeMetrics.None, clock ?? time ?? TimeProvider.System);
+
+    private void Run(Partitioner partitioner)
+    {
+        int index = _instances.Count;
+        var stop = new CancellationTokenSource();
+        _instances.Add((stop, partitioner.RunAsync((partition, token) => WorkAsync(index, partition.Name, token), stop.Token)));
     }
 
     private IOrderedEnumerable<int> Counts() => Owners.Values.CountBy(static index => index).Select(static count => count.Value).OrderDescending();

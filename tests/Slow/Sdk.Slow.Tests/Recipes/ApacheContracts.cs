@@ -46,6 +46,8 @@ public sealed class FailureReportOnApacheTests(ApacheFixture apache) : FailureRe
 
 public sealed class PartitionSharingOnApacheTests(ApacheFixture apache) : PartitionSharingContract(new ApacheRecipeFixture(apache));
 
+public sealed class FixedListOnApacheTests(ApacheFixture apache) : FixedListContract(new ApacheRecipeFixture(apache));
+
 [Trait("Category", "Gate")]
 public sealed class QueueOnApacheTests(ApacheFixture apache) : QueueContract(new ApacheRecipeFixture(apache));
 

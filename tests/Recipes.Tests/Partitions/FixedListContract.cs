@@ -1,0 +1,88 @@
+using Coordination.Client;
+using Coordination.Testing;
+using static Coordination.Recipes.Tests.PartitionInstances;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A partitioner with a fixed list stores its assignment only while it passes it to other members.</summary>
+public abstract class FixedListContract(RecipeFixture fixture) : RecipeContract(fixture)
+{
+    private readonly ObservedTimeProvider _first = new();
+
+    [Fact]
+    public async Task A_single_instance_stores_no_assignment()
+    {
+        await using PartitionInstances group = new(_first);
+        group.StartFixed(_one, Names(6));
+
+        await group.UntilCountsAsync(6);
+
+        Assert.Equal(["members", "partitions"], await RecipeFixture.ChildrenAsync(_one, PartitionInstances.Path));
+    }
+
+    [Fact]
+    public async Task An_idle_group_stores_no_assignment_and_a_join_or_a_leave_still_moves_one_share()
+    {
+        await using PartitionInstances group = new(_first);
+        await StartAsync(group, 48, 48);
+        await StartAsync(group, 48, 24, 24);
+        await StartAsync(group, 48, 16, 16, 16);
+        await StartAsync(group, 48, 12, 12, 12, 12);
+        await group.RequestStopAsync(1);
+        await SettleAsync(group, 16, 16, 16);
+        await group.RequestStopAsync(3);
+        await SettleAsync(group, 24, 24);
+
+        Assert.Equal(24 + 16 + 12 + 12 + 16, group.Interrupted.Count);
+        Assert.All(await _one.CreateGroup(Members).GetMembersAsync(), static member => Assert.True(member.Data.IsEmpty));
+        Assert.Empty(group.Log.Problems());
+    }
+
+    [Fact]
+    public async Task An_instance_without_a_share_learns_the_assignment_and_takes_over_after_a_leave()
+    {
+        await using PartitionInstances group = new(_first);
+        await StartAsync(group, 2, 2);
+        await StartAsync(group, 2, 1, 1);
+        await StartAsync(group, 2, 1, 1);
+
+        await group.RequestStopAsync(1);
+
+        await group.UntilAsync(() => group.Owners.Values.Order().SequenceEqual([0, 2]));
+        Assert.Equal(2, group.Interrupted.Count);
+    }
+
+    /// <summary>Only the first instance's clock runs, so the others never act on a timeout.</summary>
+    private async Task StartAsync(PartitionInstances group, int partitions, params int[] counts)
+    {
+        int before = (await RecipeFixture.ChildrenAsync(_one, Members)).Count;
+        group.StartFixed(before % 2 == 0 ? _one : _two, Names(partitions), before == 0 ? _first : new ObservedTimeProvider());
+        await RecipeFixture.UntilChildrenAsync(_one, Members, before + 1);
+        await (before == 0 ? group.UntilCountsAsync(counts) : SettleAsync(group, counts));
+    }
+
+    private async Task SettleAsync(PartitionInstances group, params int[] counts)
+    {
+        await RecipeFixture.UntilAsync(
+            async () =>
+            {
+                int members = (await RecipeFixture.ChildrenAsync(_one, Members)).Count;
+                if (await _one.ExistsAsync(Assignment) is { DataLength: > 0 } stored)
+                    return stored.NumChildren == members;
+
+                _first.Advance(TimeSpan.FromMilliseconds(10));
+                return false;
+            },
+            "every member has read the assignment");
+        await group.UntilCountsAsync(counts);
+        await RecipeFixture.UntilAsync(
+            async () =>
+            {
+                _first.Advance(TimeSpan.FromSeconds(1));
+                return await _one.ExistsAsync("/work/assignment") is null;
+            },
+            "the assignment is deleted");
+    }
+}
+
+public sealed class FixedListOnEmbeddedServerTests() : FixedListContract(new EmbeddedFixture());
