@@ -7,7 +7,7 @@ namespace Coordination.Dashboard;
 internal static class WorkFindings
 {
     public const string Incomplete =
-        "Whether a partition has no owner is unknown, because an instance runs a version before 0.8.0 or has not stored its list.";
+        "Whether a partition has no owner is unknown, because the group stores no list. That is normal for CreatePartitioner with a fixed list.";
 
     private const int MaxNamed = 3;
 

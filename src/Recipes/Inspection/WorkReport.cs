@@ -30,7 +30,7 @@ public sealed record WorkFailure(string? Partition, string ExceptionType, DateTi
 /// <param name="Instances">The members of its group, sorted by identity.</param>
 /// <param name="Partitions">The known partitions, sorted by name.</param>
 /// <param name="IsComplete">
-/// Whether all partitions are known. While the group assigns them by hashing, only those with a lock or a reported failure are.
+/// Whether all partitions are known. While the group stores no assignment, only those with a lock or a reported failure are.
 /// </param>
 public sealed record PartitionerDescription(
     ZnodePath Path, IReadOnlyList<PartitionerInstance> Instances, IReadOnlyList<PartitionDescription> Partitions, bool IsComplete);

@@ -6,15 +6,15 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Deletes the stored assignment when a recipe of the client needs its room in a quota. The members remember it, so no partition moves. A move
+/// Deletes the stored assignment when a recipe of the client needs its space in a quota. The members remember it, so no partition moves. A move
 /// would release locks that the quota may not admit again.
 /// </summary>
 internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, string identity)
 {
-    /// <summary>Lets the members read a new assignment, and a move free its waiters' room. It ends before a refused recipe tries again.</summary>
+    /// <summary>Lets the members read a new assignment, and a move free its waiters' space. It ends before a refused recipe tries again.</summary>
     public static readonly TimeSpan Delay = BackgroundLoop.RetryDelay / 2;
 
-    // Room for what a lock or a registration stores besides an identity.
+    // Covers what a lock or a registration stores besides an identity.
     private const int ProbeMargin = 1024;
 
     /// <summary>Runs until it is canceled, and then throws.</summary>
@@ -26,7 +26,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
 
         // A failure needs no retry, because the next refusal wakes this loop again.
         await foreach (bool _ in wake.Reader.ReadAllAsync(stop))
-            await MakeRoomAsync(stop).ConfigureAwait(RetryRules.NoThrow);
+            await EvictIfFullAsync(stop).ConfigureAwait(RetryRules.NoThrow);
     }
 
     /// <summary>Deletes one version of the assignment with a warning. Returns false if the deletion is refused.</summary>
@@ -54,7 +54,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
         return true;
     }
 
-    private async Task MakeRoomAsync(CancellationToken stop)
+    private async Task EvictIfFullAsync(CancellationToken stop)
     {
         Task delay = Task.Delay(Delay, context.Time, stop);
         ZnodeStat? stored = await context.Client.ExistsAsync(path, stop);

@@ -25,7 +25,7 @@ internal sealed class AssignmentKeeper(
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
     private readonly AssignmentStore _store = new(context.Client, group, reference);
-    private readonly AssignmentExpiry? _expiry = isTemporary ? new(context.Time, eviction, member.Id) : null;
+    private readonly AssignmentExpiry? _expiry = isTemporary ? new(context, group.Path, eviction, member.Id) : null;
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
@@ -76,6 +76,10 @@ internal sealed class AssignmentKeeper(
 
         TimeSpan wait = _outdatedAt is { } since ? DelayOf(view, set) - context.Time.GetElapsedTime(since) : Timeout.InfiniteTimeSpan;
         bool isDue = isOutdated && wait <= TimeSpan.Zero;
+
+        // The child's name tells the oldest member which version this one has read.
+        if (isTemporary && reference.Version != view.Version)
+            await reference.RemoveAsync(stop);
         if (await _store.RetainAsync(view, !announced.UsesHashing && (isDue || view.IsStored), stop) is { } reason)
             return await OnRefusedAsync(announced, set, reason, stop);
         if (!isDue)
@@ -98,7 +102,7 @@ internal sealed class AssignmentKeeper(
             return BackgroundLoop.RetryDelay;
         }
 
-        // Above the limit, no partition could move. The room of the client's assignments may be enough to get under it.
+        // Above the limit, no partition could move. The space of the client's assignments may be enough to get under it.
         if (refusal == AssignmentStore.QuotaRefusal && await _store.IsAboveByteQuotaAsync(set, stop))
         {
             var full = new CoordinationException(ErrorCode.QuotaExceeded, "A byte quota is exceeded. Delete data, or raise the quota.", _store.Path);

@@ -18,7 +18,14 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     private long? _container;
     private int _count;
 
-    public static bool IsName(string name) => name.Split('.') is [var id, _] && Guid.TryParse(id, out _);
+    /// <summary>The version of the assignment that the member had read when it named the child.</summary>
+    public int Version { get; private set; }
+
+    public static bool IsName(string name) => name.Split('.') is [var id, _, _] && Guid.TryParse(id, out _);
+
+    /// <summary>Returns the IDs of the members whose children show that they have read a version.</summary>
+    public static IEnumerable<string> ReadersOf(int version, IEnumerable<string> names) =>
+        names.Where(name => name.EndsWith(Invariant($".{version}"), StringComparison.Ordinal)).Select(static name => name.Split('.')[0]);
 
     /// <summary>Tries to free the quota of an empty container. The server takes minutes, and keeps one that never had a child.</summary>
     /// <returns>False if the znode is in use.</returns>
@@ -40,7 +47,9 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
             return;
 
         // Each child has a new name, because the deletion of the previous one can still be pending.
-        _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}");
+        if (_path is null)
+            Version = view.Version;
+        _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}.{Version}");
         _session = session;
         try
         {
@@ -52,6 +61,8 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
         {
+            ClientState.Of(client).WriteFailed(e);
+
             // Another member's child is enough.
             if (!await FreeAsync(client, assignment, cancellationToken))
                 return;

@@ -54,7 +54,7 @@ public sealed class FailingWorkTests
         await CreateAsync(tool, "/w/partitions/eu/5%25/_c_2-lock-0000000002", "web-2");
         await CreateAsync(tool, $"/team/members/{member}", "an ordinary group");
         await CreateAsync(tool, "/:config-status/failing-work/damaged", """{"path":"/w","instance":"x","count":1,"failures":[null]}""");
-        await CreateAsync(tool, $"/w/assignment/current/{member}.1", "web-2");
+        await CreateAsync(tool, $"/w/assignment/current/{member}.1.0", "web-2");
         await tool.Client.SetAsync("/w/assignment/current", Gzip($$"""
             {"version":1,"shares":[{"owner":"{{member}}","sets":["0123456789abcdef"],"partitions":["eu/5%","resting"]},
             {"owner":"gone","sets":["0123456789abcdef"],"partitions":["orphan"]}]}

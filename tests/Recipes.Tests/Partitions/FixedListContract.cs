@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Testing;
 using static Coordination.Recipes.Tests.PartitionInstances;
 
@@ -8,6 +9,7 @@ namespace Coordination.Recipes.Tests;
 public abstract class FixedListContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private readonly ObservedTimeProvider _first = new();
+    private int _writes;
 
     [Fact]
     public async Task A_single_instance_stores_no_assignment()
@@ -52,37 +54,54 @@ public abstract class FixedListContract(RecipeFixture fixture) : RecipeContract(
         Assert.Equal(2, group.Interrupted.Count);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_assignment_is_deleted_when_the_last_member_has_read_it_or_has_had_its_time(bool reads)
+    {
+        string[] ids = [Guid.NewGuid().ToString(), Guid.NewGuid().ToString()];
+        foreach (string path in (string[])[$"{Members}/{ids[0]}", $"{Members}/{ids[1]}", $"{Assignment}/{ids[0]}.1.1", $"{Assignment}/{ids[1]}.1.0"])
+            await _one.CreateOrSetAsync(path, "");
+        ZnodeStat stored = await _one.SetAsync(Assignment, ReadOnlyMemory<byte>.Empty);
+        var view = new PartitionGroupView([], PartitionAssignment.None, Version: 1, stored.Czxid) { Oldest = ids[0] };
+        RecipeContext context = RecipeContext.Of(_one) with { Time = _first };
+        var expiry = new AssignmentExpiry(context, Members, new(context, Assignment, "web-1"), ids[0]);
+        Assert.NotNull(await expiry.StepAsync(view, CancellationToken.None));
+        Assert.NotNull(await _one.ExistsAsync(Assignment));
+
+        if (reads)
+            await _one.CreateAsync($"{Assignment}/{ids[1]}.2.1");
+        else
+            _first.Advance(AssignmentExpiry.Lifetime);
+
+        Assert.Null(await expiry.StepAsync(view, CancellationToken.None));
+        Assert.Null(await _one.ExistsAsync("/work/assignment"));
+    }
+
     /// <summary>Only the first instance's clock runs, so the others never act on a timeout.</summary>
     private async Task StartAsync(PartitionInstances group, int partitions, params int[] counts)
     {
         int before = (await RecipeFixture.ChildrenAsync(_one, Members)).Count;
         group.StartFixed(before % 2 == 0 ? _one : _two, Names(partitions), before == 0 ? _first : new ObservedTimeProvider());
-        await RecipeFixture.UntilChildrenAsync(_one, Members, before + 1);
         await (before == 0 ? group.UntilCountsAsync(counts) : SettleAsync(group, counts));
     }
 
     private async Task SettleAsync(PartitionInstances group, params int[] counts)
     {
-        await RecipeFixture.UntilAsync(
-            async () =>
-            {
-                int members = (await RecipeFixture.ChildrenAsync(_one, Members)).Count;
-                if (await _one.ExistsAsync(Assignment) is { DataLength: > 0 } stored)
-                    return stored.NumChildren == members;
-
-                _first.Advance(TimeSpan.FromMilliseconds(10));
-                return false;
-            },
-            "every member has read the assignment");
+        // Each write of the assignment also writes the members' parent.
+        _writes++;
+        await AdvanceUntilAsync(async () => (await _one.ExistsAsync(Members))!.Value.Version >= _writes, "the assignment is stored");
         await group.UntilCountsAsync(counts);
-        await RecipeFixture.UntilAsync(
-            async () =>
-            {
-                _first.Advance(TimeSpan.FromSeconds(1));
-                return await _one.ExistsAsync("/work/assignment") is null;
-            },
-            "the assignment is deleted");
+        await AdvanceUntilAsync(async () => await _one.ExistsAsync("/work/assignment") is null, "the assignment is deleted");
     }
+
+    private Task AdvanceUntilAsync(Func<Task<bool>> condition, string what) => RecipeFixture.UntilAsync(
+        () =>
+        {
+            _first.Advance(TimeSpan.FromMilliseconds(10));
+            return condition();
+        },
+        what);
 }
 
 public sealed class FixedListOnEmbeddedServerTests() : FixedListContract(new EmbeddedFixture());

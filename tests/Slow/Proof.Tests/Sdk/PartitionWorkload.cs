@@ -7,7 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests.Sdk;
 
 /// <summary>Shares partitions among members whose sets differ and keep changing. Owners must not overlap.</summary>
-internal sealed class PartitionWorkload() : Workload("partitions")
+/// <param name="isFixed">Whether each member has a fixed list, and rejoins to change it.</param>
+internal sealed class PartitionWorkload(bool isFixed) : Workload(isFixed ? "fixed partitions" : "partitions")
 {
     private readonly Dictionary<string, SectionRecorder> _sections =
         Enumerable.Range(0, 8).ToDictionary(static i => $"p{i}", static _ => new SectionRecorder(), StringComparer.Ordinal);
@@ -34,11 +35,34 @@ internal sealed class PartitionWorkload() : Workload("partitions")
     protected override async Task StepAsync(ProxiedClient client, Random random, CancellationToken stop)
     {
         Interlocked.Increment(ref _members);
+        await (isFixed ? RunFixedListsAsync(client, random, stop) : RunChangingListAsync(client, random, stop));
+    }
+
+    private async Task RunFixedListsAsync(ProxiedClient client, Random random, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            string[] set = NextSet(random);
+            using var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            Task running = client.Client.CreatePartitioner("/fixed", set).RunAsync((partition, token) => WorkAsync(client, partition, token), leave.Token);
+            await Task.Delay(random.Next(100, 2000), CancellationToken.None);
+            if (_isFinal)
+                _finalSets[client] = set;
+            else
+                await leave.CancelAsync();
+            await running;
+        }
+    }
+
+    private string[] NextSet(Random random) => ["p0", .. _sections.Keys.Where(_ => random.Next(2) == 0)];
+
+    private async Task RunChangingListAsync(ProxiedClient client, Random random, CancellationToken stop)
+    {
         using var sets = new BehaviorSubject<string[]>(["p0"]);
         Task running = client.Client.CreatePartitioner("/partitions", sets).RunAsync((partition, token) => WorkAsync(client, partition, token), stop);
         while (!_isFinal && !running.IsCompleted)
         {
-            sets.OnNext(["p0", .. _sections.Keys.Where(_ => random.Next(2) == 0)]);
+            sets.OnNext(NextSet(random));
             await Task.Delay(random.Next(100, 700), CancellationToken.None);
         }
 

@@ -36,9 +36,9 @@ public sealed class SdkSeedTests(ITestOutputHelper output)
         ProxiedClient[] clients = [first, second, third];
         RegisterWorkload registers = new();
         HolderWorkload[] exclusive = [new(HolderKind.DeadlineLock), new(HolderKind.StandardLock), new(HolderKind.Election)];
-        PartitionWorkload partitions = new();
+        PartitionWorkload[] partitions = [new(isFixed: false), new(isFixed: true)];
         Workload[] workloads =
-            [registers, partitions, .. exclusive, new HolderWorkload(HolderKind.Semaphore), new CounterWorkload(), new QueueWorkload(), new JobWorkload()];
+            [registers, .. partitions, .. exclusive, new HolderWorkload(HolderKind.Semaphore), new CounterWorkload(), new QueueWorkload(), new JobWorkload()];
 
         Random random = new(seed);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
@@ -63,7 +63,7 @@ public sealed class SdkSeedTests(ITestOutputHelper output)
             await Task.WhenAll(workloads.Select(workload => workload.WaitForStepAsync(stop.Token)));
             await new SdkFaults(ensemble, clients, random, log).RunAsync(registers, exclusive, stop.Token);
             await Task.WhenAll(workloads.Select(workload => workload.WaitForStepAsync(stop.Token)));
-            await partitions.WaitUntilCompleteAsync(stop.Token);
+            await Task.WhenAll(partitions.Select(workload => workload.WaitUntilCompleteAsync(stop.Token)));
         }
     }
 }
