@@ -23,7 +23,7 @@ builder.AddCoordination()
 if (builder.Configuration.GetValue<bool>("export"))
     builder.AddCoordination().AddScheduledJob<Export>("export", TimeSpan.FromSeconds(1));
 if (builder.Configuration.GetValue<bool>("tenants"))
-    TenantWorker.AddTo(builder);
+    TenantWork.AddTo(builder);
 builder.Services.AddDataProtection().SetApplicationName(name);
 builder.Services.AddHttpClient("services").AddServiceDiscovery();
 

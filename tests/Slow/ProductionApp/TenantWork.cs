@@ -7,6 +7,18 @@ internal static class TenantWork
 {
     public const string Group = "/workers/tenants";
 
+    public static void AddTo(WebApplicationBuilder builder)
+    {
+#if PARTITIONED_SERVICES
+        if (!builder.Configuration.GetValue<bool>("fixed"))
+        {
+            TenantWorker.AddTo(builder);
+            return;
+        }
+#endif
+        builder.Services.AddHostedService<FixedTenantWorker>();
+    }
+
     public static async Task RunAsync(Partition tenant, IHostEnvironment host, CancellationToken end)
     {
         await using FileStream? marker = ExclusiveWork.TryOpen(Path.Combine(host.ContentRootPath, "..", $"{tenant.Name}.marker"));

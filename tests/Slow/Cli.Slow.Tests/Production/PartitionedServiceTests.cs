@@ -11,14 +11,16 @@ public sealed class PartitionedServiceTests
     // Enough that hashing leaves none of four instances idle.
     private const int Tenants = 90;
 
-    [Fact]
-    public async Task Tenants_run_once_and_evenly_through_a_deployment_from_0_7_0_added_tenants_a_failover_and_a_kill()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Tenants_run_once_and_evenly_through_a_deployment_from_0_7_0_added_tenants_a_failover_and_a_kill(bool hasFixedList)
     {
         string released = RepositoryRoot.Combine("artifacts/release/0.7.0/ProductionApp/Coordination.ProductionApp");
         Assert.True(File.Exists(released), "Run eng/build-release.sh 0.7.0 ProductionApp.");
         await using NamedHosts hosts = await NamedHosts.CreateAsync();
         await StartMembersAsync(hosts);
-        var instances = new TenantInstances(hosts);
+        var instances = new TenantInstances(hosts, hasFixedList);
         await instances.SetTenantsAsync(Tenants);
         for (int i = 0; i < 3; i++)
             await instances.StartAsync(released);
@@ -32,6 +34,10 @@ public sealed class PartitionedServiceTests
         await ReplaceAsync(instances, instances.Live[0]);
         await instances.WaitUntilEvenAsync();
         await instances.SetTenantsAsync(Tenants + 12);
+
+        // A fixed list changes by a deployment. Its first instance already runs the added tenants.
+        foreach (RunningProcess old in hasFixedList ? instances.Live : [])
+            await ReplaceAsync(instances, old);
         await instances.WaitUntilEvenAsync();
 
         HashSet<TenantRun> beforeFailover = instances.Running;

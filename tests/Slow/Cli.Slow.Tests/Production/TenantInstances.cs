@@ -7,7 +7,7 @@ namespace Coordination.Cli.Slow.Tests.Production;
 internal sealed record TenantRun(string Tenant, string FencingToken);
 
 /// <summary>Instances of <c>orders</c> that share its tenants, and the work that they have reported.</summary>
-internal sealed class TenantInstances(NamedHosts hosts)
+internal sealed class TenantInstances(NamedHosts hosts, bool hasFixedList)
 {
     private readonly List<RunningProcess> _all = [];
     private string[] _tenants = [];
@@ -33,7 +33,7 @@ internal sealed class TenantInstances(NamedHosts hosts)
         // The application needs the same host names as the tool.
         hosts.Tool = program;
         _all.Add(hosts.StartTool(
-            $"--name orders --tenants true --urls http://127.0.0.1:0 --contentRoot {folder} --Coordination:SettingsDirectory {folder}"));
+            $"--name orders --tenants true --fixed {hasFixedList} --urls http://127.0.0.1:0 --contentRoot {folder} --Coordination:SettingsDirectory {folder}"));
         hosts.Tool = ProductionEnsemble.CurrentTool;
         await _all[^1].WaitForLineAsync(static line => line.StartsWith("tenant ", StringComparison.Ordinal), Hang.Limit, Cancellation);
     }

@@ -1,0 +1,12 @@
+using Coordination.Client;
+using Coordination.Recipes;
+
+namespace Coordination.ProductionApp;
+
+/// <summary>Shares the tenants that are configured at startup, as an application had to until release 0.7.0.</summary>
+internal sealed class FixedTenantWorker(ICoordinationClient client, IConfiguration configuration, IHostEnvironment host) : BackgroundService
+{
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => client
+        .CreatePartitioner(TenantWork.Group, configuration.GetSection("Shop").Get<Shop>()!.Tenants)
+        .RunAsync((tenant, end) => TenantWork.RunAsync(tenant, host, end), stoppingToken);
+}
