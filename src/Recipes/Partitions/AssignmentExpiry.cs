@@ -1,58 +1,46 @@
 using Coordination.Client;
-using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Deletes an assignment when every member has read it, so that an idle group stores only its members and locks.</summary>
-internal sealed class AssignmentExpiry(RecipeContext context, ZnodePath members, AssignmentEviction eviction, string self)
+/// <summary>
+/// Lets the oldest member delete an assignment when every member has read it, so that an idle group stores only its members and locks. There is
+/// no timeout, because a slow member would never learn its share. A crashed one disappears with its session.
+/// </summary>
+internal sealed class AssignmentExpiry(RecipeContext context, Group group, AssignmentEviction eviction, string self)
 {
-    /// <summary>How long an assignment waits for a member that may have crashed.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+    private static readonly Backoff Checks = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(1));
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
-
-    private (long Created, int Version) _seen;
-    private long? _seenAt;
+    private long _written;
+    private long _seenAt;
 
     /// <summary>Returns the time until the next step is due, or null if there is nothing to delete.</summary>
     public async Task<TimeSpan?> StepAsync(PartitionGroupView view, CancellationToken stop)
     {
-        if (_seen != (view.Created, view.Version))
-            _seenAt = view.Created == 0 ? null : context.Time.GetTimestamp();
-        _seen = (view.Created, view.Version);
-        if (_seenAt is not { } seenAt)
+        if (!view.IsStored || view.Oldest != self || view.Assignment is null || !view.Members.Values.All(view.Assignment.Covers))
             return null;
-
-        // The others wait longer, and are needed only if the oldest member has crashed.
-        bool isOldest = view.Oldest == self;
-        TimeSpan wait = (isOldest ? Lifetime : 2 * Lifetime) - context.Time.GetElapsedTime(seenAt);
-        if (wait > TimeSpan.Zero && !isOldest)
-            return wait;
+        if (_written != view.Written)
+            (_written, _seenAt) = (view.Written, context.Time.GetTimestamp());
 
         try
         {
-            if (wait > TimeSpan.Zero && !await IsReadByAllAsync(view, stop))
-                return CheckInterval;
-
-            await eviction.DeleteAsync(view.Version, stop);
+            if (await IsReadByAllAsync(view, stop))
+                await eviction.DeleteAsync(view.Version, stop);
         }
         catch (CoordinationException e) when (!RetryRules.IsTransient(e))
         {
             // The group also works with a stored assignment.
         }
 
-        _seenAt = null;
-        return null;
+        // A deletion can lose a race, so the checks end only when the view shows it.
+        return Checks.After(context.Time.GetElapsedTime(_seenAt) / 4, lasted: TimeSpan.Zero);
     }
 
-    /// <summary>Lists the members again, because the view's can be older than its assignment.</summary>
     private async Task<bool> IsReadByAllAsync(PartitionGroupView view, CancellationToken stop)
     {
-        if (!view.IsStored)
-            return false;
+        IReadOnlyList<string> references = await context.Client.NamesAsync(PartitionAssignment.PathOf(group.Path.Parent), stop);
+        HashSet<string> readers = AssignmentReference.ReadersOf(view.Version, references).Append(self).ToHashSet(StringComparer.Ordinal);
 
-        IReadOnlyList<string> references = await context.Client.NamesAsync(PartitionAssignment.PathOf(members.Parent), stop);
-        IReadOnlyList<string> ids = await context.Client.NamesAsync(members, stop);
-        return !ids.Except(AssignmentReference.ReadersOf(view.Version, references), StringComparer.Ordinal).Any();
+        // The view's members can be older than its assignment.
+        return readers.IsSupersetOf(view.Members.Keys) && (await group.ReadZnodesAsync(stop)).All(member => readers.Contains(member.Path.Name));
     }
 }

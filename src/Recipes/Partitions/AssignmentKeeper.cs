@@ -21,11 +21,11 @@ internal sealed class AssignmentKeeper(
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long a member lets others write first, because they may remember a later assignment.</summary>
-    private static readonly TimeSpan Deference = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Deference = TimeSpan.FromSeconds(5);
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
     private readonly AssignmentStore _store = new(context.Client, group, reference);
-    private readonly AssignmentExpiry? _expiry = isTemporary ? new(context, group.Path, eviction, member.Id) : null;
+    private readonly AssignmentExpiry? _expiry = isTemporary ? new(context, group, eviction, member.Id) : null;
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
@@ -71,15 +71,13 @@ internal sealed class AssignmentKeeper(
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
         _outdatedAt = isOutdated ? _outdatedAt ?? context.Time.GetTimestamp() : null;
+        if (!takesPart && isTemporary)
+            await reference.RemoveAsync(stop);
         if (!takesPart)
             return Timeout.InfiniteTimeSpan;
 
         TimeSpan wait = _outdatedAt is { } since ? DelayOf(view, set) - context.Time.GetElapsedTime(since) : Timeout.InfiniteTimeSpan;
         bool isDue = isOutdated && wait <= TimeSpan.Zero;
-
-        // The child's name tells the oldest member which version this one has read.
-        if (isTemporary && reference.Version != view.Version)
-            await reference.RemoveAsync(stop);
         if (await _store.RetainAsync(view, !announced.UsesHashing && (isDue || view.IsStored), stop) is { } reason)
             return await OnRefusedAsync(announced, set, reason, stop);
         if (!isDue)
@@ -123,13 +121,13 @@ internal sealed class AssignmentKeeper(
         bool isQuotaFull = view.IsRemembered && (!isTemporary || _unwritable == view.Written);
         if (isCovered && isQuotaFull && view.HasOnlyLeaves)
             return ProbeInterval;
-        if (view.HasMissedWrite)
-            return Deference;
-        if (isCovered)
-            return Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0));
 
-        // A member whose set is missing cannot rely on another, but an older member may remember a deleted assignment.
-        return view is { IsStored: false, Assignment.Shares: [] } && view.Oldest != member.Id ? Deference : TimeSpan.Zero;
+        bool mayBeBehind = view.HasMissedWrite || view is { IsStored: false, Assignment.Shares: [] };
+        if (mayBeBehind && view.Oldest != member.Id)
+            return Deference;
+
+        // A member whose set is missing cannot rely on another.
+        return isCovered ? Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0)) : TimeSpan.Zero;
     }
 
     private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)

@@ -8,7 +8,8 @@ namespace Coordination.Recipes;
 /// A member's ephemeral child of the assignment's znode, with its identity. That znode is a container, so the server deletes it after the
 /// last member has stopped or crashed.
 /// </summary>
-internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member, string identity)
+/// <param name="isTemporary">Whether the child's name shows the version that the member has read, which permits a deletion.</param>
+internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member, string identity, bool isTemporary)
 {
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
@@ -17,9 +18,7 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     private long _session;
     private long? _container;
     private int _count;
-
-    /// <summary>The version of the assignment that the member had read when it named the child.</summary>
-    public int Version { get; private set; }
+    private int _version;
 
     public static bool IsName(string name) => name.Split('.') is [var id, _, _] && Guid.TryParse(id, out _);
 
@@ -41,15 +40,15 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     public async Task AddAsync(PartitionGroupView view, CancellationToken cancellationToken)
     {
         long session = client.Session.Id;
-        if (_session != session)
+        int version = isTemporary ? view.Version : 0;
+        if (_session != session || _version != version)
             await RemoveAsync(cancellationToken);
         if (view.Created != 0 && _container == view.Created)
             return;
 
         // Each child has a new name, because the deletion of the previous one can still be pending.
-        if (_path is null)
-            Version = view.Version;
-        _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}.{Version}");
+        _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}.{version}");
+        _version = version;
         _session = session;
         try
         {
@@ -88,7 +87,12 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     private async Task DeleteAsync(ZnodePath path)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
-        Task deletion = Task.Run(async () => await client.DeleteAsync(path, expectedVersion: null, Guaranteed, CancellationToken.None));
+        Task deletion = Task.Run(async () =>
+        {
+            await client.DeleteAsync(path, expectedVersion: null, Guaranteed, CancellationToken.None);
+            if (isTemporary && await FreeAsync(client, assignment, CancellationToken.None))
+                await FreeAsync(client, assignment.Parent, CancellationToken.None);
+        });
         await deletion.ConfigureAwait(RetryRules.NoThrow);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class PartitionMembership : IAsyncDisposable
         _context = context;
         _member = new(context, group, first.Digest, attempted);
         _ownership = new(_member.Id, isTemporary);
-        _reference = new(context.Client, assignment, _member.Id, identity);
+        _reference = new(context.Client, assignment, _member.Id, identity, isTemporary);
         _keeper = new(context, group, _member, _reference, eviction, isTemporary);
         _keeping = Task.WhenAll(_keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));
     }

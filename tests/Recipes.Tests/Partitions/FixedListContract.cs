@@ -1,5 +1,4 @@
 using Coordination.Client;
-using Coordination.Protocol;
 using Coordination.Testing;
 using static Coordination.Recipes.Tests.PartitionInstances;
 
@@ -57,25 +56,42 @@ public abstract class FixedListContract(RecipeFixture fixture) : RecipeContract(
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_assignment_is_deleted_when_the_last_member_has_read_it_or_has_had_its_time(bool reads)
+    public async Task The_assignment_waits_for_a_slow_member_until_it_reads_or_leaves(bool reads)
     {
-        string[] ids = [Guid.NewGuid().ToString(), Guid.NewGuid().ToString()];
-        foreach (string path in (string[])[$"{Members}/{ids[0]}", $"{Members}/{ids[1]}", $"{Assignment}/{ids[0]}.1.1", $"{Assignment}/{ids[1]}.1.0"])
-            await _one.CreateOrSetAsync(path, "");
-        ZnodeStat stored = await _one.SetAsync(Assignment, ReadOnlyMemory<byte>.Empty);
-        var view = new PartitionGroupView([], PartitionAssignment.None, Version: 1, stored.Czxid) { Oldest = ids[0] };
-        RecipeContext context = RecipeContext.Of(_one) with { Time = _first };
-        var expiry = new AssignmentExpiry(context, Members, new(context, Assignment, "web-1"), ids[0]);
-        Assert.NotNull(await expiry.StepAsync(view, CancellationToken.None));
+        await using PartitionInstances group = new(_first);
+        await StartAsync(group, 6, 6);
+        string id = PartitionMember.NewId(new PartitionSet(Names(6)).Digest);
+        await using IPersistentNode slow = _two.CreateGroup(Members).Join(id);
+        await group.UntilCountsAsync(3);
+
+        await _first.WaitForTimerAsync(TimeSpan.FromMilliseconds(50));
+        _first.Advance(TimeSpan.FromHours(1));
+        await _first.WaitForTimerAsync(TimeSpan.FromMinutes(1));
         Assert.NotNull(await _one.ExistsAsync(Assignment));
 
         if (reads)
-            await _one.CreateAsync($"{Assignment}/{ids[1]}.2.1");
+            await _two.CreateAsync($"{Assignment}/{id}.1.1", options: new() { Kind = CreateKind.Ephemeral });
         else
-            _first.Advance(AssignmentExpiry.Lifetime);
+            await slow.DisposeAsync();
+        await AdvanceUntilAsync(async () => await _one.ExistsAsync("/work/assignment") is null, "the assignment is deleted", TimeSpan.FromSeconds(10));
+    }
 
-        Assert.Null(await expiry.StepAsync(view, CancellationToken.None));
-        Assert.Null(await _one.ExistsAsync("/work/assignment"));
+    [Fact]
+    public async Task A_slow_writer_keeps_the_znode_that_it_has_yet_to_write_and_a_changing_list_keeps_the_assignment()
+    {
+        await using PartitionInstances group = new(_first);
+        await StartAsync(group, 6, 6);
+        string child = $"{Assignment}/{Guid.NewGuid()}.1.0";
+        await _two.CreateAsync(child, options: new() { Kind = CreateKind.Ephemeral, CreateParents = true });
+        _first.Advance(TimeSpan.FromHours(1));
+
+        group.Start(_two, Names(6), new ObservedTimeProvider());
+        await group.UntilCountsAsync(3, 3);
+        await _first.WaitForTimerAsync(TimeSpan.FromMilliseconds(50));
+        _first.Advance(TimeSpan.FromHours(1));
+        await _first.WaitForTimerAsync(TimeSpan.FromMinutes(1));
+
+        Assert.NotNull(await _one.ExistsAsync(child));
     }
 
     /// <summary>Only the first instance's clock runs, so the others never act on a timeout.</summary>
@@ -95,10 +111,10 @@ public abstract class FixedListContract(RecipeFixture fixture) : RecipeContract(
         await AdvanceUntilAsync(async () => await _one.ExistsAsync("/work/assignment") is null, "the assignment is deleted");
     }
 
-    private Task AdvanceUntilAsync(Func<Task<bool>> condition, string what) => RecipeFixture.UntilAsync(
+    private Task AdvanceUntilAsync(Func<Task<bool>> condition, string what, TimeSpan? step = null) => RecipeFixture.UntilAsync(
         () =>
         {
-            _first.Advance(TimeSpan.FromMilliseconds(10));
+            _first.Advance(step ?? TimeSpan.FromMilliseconds(10));
             return condition();
         },
         what);
