@@ -20,9 +20,6 @@ internal sealed class AssignmentKeeper(
 
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long a member lets others write first, because they may remember a later assignment.</summary>
-    private static readonly TimeSpan Deference = TimeSpan.FromSeconds(5);
-
     private readonly Channel<bool> _wake = SignalChannel.Create();
     private readonly AssignmentStore _store = new(context.Client, group, reference);
     private readonly AssignmentExpiry? _expiry = isTemporary ? new(context, group, eviction, member.Id) : null;
@@ -30,6 +27,9 @@ internal sealed class AssignmentKeeper(
     private long? _outdatedAt;
     private long? _refusedAt;
     private long? _unwritable;
+
+    /// <summary>How long to let others write first, because they may remember a later assignment. With a temporary one, they usually do.</summary>
+    private TimeSpan Deference => isTemporary ? TimeSpan.FromSeconds(5) : 5 * Stagger;
 
     public void Update(PartitionState state)
     {

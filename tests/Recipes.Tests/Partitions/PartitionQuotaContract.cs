@@ -97,7 +97,10 @@ public abstract class PartitionQuotaContract : IAsyncLifetime
             await Assert.ThrowsAsync<CoordinationException>(async () => await _client.CreateLock("/work/lock").AcquireAsync());
 
         await AdvanceUntilAsync(time, async () => await _client.ExistsAsync("/work/assignment") is null);
-        await (member?.WaitUntilPresentAsync() ?? (await _client.CreateLock("/work/lock").AcquireAsync()).DisposeAsync()).AsTask().WaitAsync(Hang.Limit);
+        if (member is null)
+            await (await _client.CreateLock("/work/lock").AcquireAsync()).DisposeAsync();
+        else
+            await member.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         Assert.Empty(group.Interrupted);
     }
 
