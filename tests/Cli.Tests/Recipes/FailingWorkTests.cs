@@ -52,7 +52,7 @@ public sealed class FailingWorkTests
         await CreateAsync(tool, $"/w/members/{member}", "");
         await CreateAsync(tool, "/w/partitions/eu/5%25/_c_1-lock-0000000001", "web-1");
         await CreateAsync(tool, "/w/partitions/eu/5%25/_c_2-lock-0000000002", "web-2");
-        await CreateAsync(tool, $"/team/members/{member}", "an ordinary group");
+        await CreateAsync(tool, $"/team/members/{Guid.NewGuid()}", "an ordinary group");
         await CreateAsync(tool, "/:config-status/failing-work/damaged", """{"path":"/w","instance":"x","count":1,"failures":[null]}""");
         await CreateAsync(tool, $"/w/assignment/current/{member}.1.0", "web-2");
         await tool.Client.SetAsync("/w/assignment/current", Gzip($$"""
