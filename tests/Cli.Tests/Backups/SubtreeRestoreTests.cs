@@ -61,6 +61,35 @@ public sealed class SubtreeRestoreTests
         Assert.Equal(secret, (await tool.Client.GetAclAsync("/config/Password", Cancellation)).Entries);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_configuration_history_continues_after_a_restore_overwrites_it(bool wasEmpty)
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await CreateAsync(tool, "/:config-history");
+        await tool.Client.CreateOrSetAsync("/:config-history/%2Fconfig", "", cancellationToken: Cancellation);
+        await tool.Client.CreateOrSetAsync("/config/A", "1", cancellationToken: Cancellation);
+        string point = await CreateAsync(tool, "/before");
+        await tool.SucceedAsync("config", "set", "A", "2");
+        point = wasEmpty ? point : await CreateAsync(tool, "/after");
+        await tool.SucceedAsync("config", "set", "A", "3");
+        await tool.SucceedAsync("config", "set", "A", "4");
+
+        await tool.SucceedAsync("restore", tool.Server.DataDirectory, "--to", point, "--subtree", "/", "--overwrite");
+
+        JsonElement history = (await tool.SucceedAsync("config", "history", "--json")).Json;
+        Assert.Equal(
+            ["gap", "change", "change", "change", "start"],
+            history.EnumerateArray().Select(static revision => revision.GetProperty("kind").GetString()));
+        (await tool.RunAsync("config", "set", "A", "5")).Expect(ExitCodes.Success, "revision 5");
+        await tool.SucceedAsync("config", "rollback", "4");
+        Assert.Equal([wasEmpty ? "A=1" : "A=2"], (await tool.SucceedAsync("config", "get")).Lines);
+        (await tool.RunAsync("config", "rollback", "2")).Expect(ExitCodes.Conflict, "--force");
+        await tool.SucceedAsync("config", "rollback", "2", "--force");
+        Assert.Equal(["A=3"], (await tool.SucceedAsync("config", "get")).Lines);
+    }
+
     [Fact]
     public async Task Restore_replaces_existing_znodes_only_with_overwrite_and_keeps_znodes_created_later()
     {

@@ -218,7 +218,13 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
             // An administrator can create the directory without data, to choose its ACL.
             HistoryState? state = HistoryJson.TryRead(znode, HistoryJson.Default.HistoryState);
-            return new(path, znode.Stat, state, state is null && !znode.Data.IsEmpty ? Damaged(path) : null);
+            return state is null && !znode.Data.IsEmpty
+                ? new(path, znode.Stat, Problem: Damaged(path))
+                : new HistoryHead(path, znode.Stat, state).With(await client.GetChildrenAsync(path, cancellationToken));
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return null;
         }
         catch (AccessDeniedException e)
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -12,7 +13,7 @@ namespace Coordination.Recipes;
 /// </summary>
 /// <param name="Revision">The newest recorded revision.</param>
 /// <param name="BasedOn">The zxid of the newest write that the revision's writer had seen.</param>
-/// <param name="ZnodeCount">The number of znodes after that revision.</param>
+/// <param name="ZnodeCount">The number of znodes after that revision, or -1 if a gap is known to follow it.</param>
 /// <param name="Layout">The layout that the revision's writer used.</param>
 /// <param name="InheritsRootAcl">Whether the history has the open ACL on purpose, although the root has another.</param>
 internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount, ConfigurationLayout Layout, bool InheritsRootAcl = false);
@@ -46,6 +47,21 @@ internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, Histo
             || stored.Znodes.Values.Any(znode => znode.Stat.Mzxid > State.BasedOn && znode.Stat.Mzxid != Stat?.Mzxid));
 
     public ZnodePath PathOf(long revision) => Path / Invariant($"{revision:D10}");
+
+    /// <summary>
+    /// Accounts for revisions that are newer than the directory's data. A restore or an import overwrites that data and deletes nothing, so it
+    /// is a gap after the newest revision.
+    /// </summary>
+    public HistoryHead With(ZnodeChildren revisions)
+    {
+        bool isSameWrite = revisions.Stat.Mzxid == Stat?.Mzxid;
+        long newest = revisions.Names.Select(NumberOf).DefaultIfEmpty().Max();
+        return isSameWrite && newest > (State?.Revision ?? 0)
+            ? this with { State = new(newest, BasedOn: 0, ZnodeCount: -1, State?.Layout ?? default, State?.InheritsRootAcl ?? false) }
+            : this;
+    }
+
+    private static long NumberOf(string name) => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 }
 
 [JsonSerializable(typeof(HistoryState))]
