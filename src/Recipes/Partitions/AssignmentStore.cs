@@ -9,6 +9,9 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
 {
     public const string QuotaRefusal = "it would exceed a quota. Delete data, or raise the quota";
 
+    private const string EphemeralRefusal =
+        "the session may have no more ephemeral znodes. Add instances, or raise coordination.maxEphemeralBytesPerSession";
+
     // A server closes the connection without a reply if a request exceeds its jute.maxbuffer.
     private const int LostRepliesAsEvidence = 3;
     private const int SmallestLimit = 1024;
@@ -34,7 +37,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         }
         catch (CoordinationException e) when (!RetryRules.IsWriteRejection(e) && ReasonFor(e) is { } reason)
         {
-            return reason;
+            return e.Code == ErrorCode.BadArguments ? EphemeralRefusal : reason;
         }
     }
 

@@ -39,4 +39,9 @@ internal static partial class PartitionLog
         "Deleted {Path} to make room in a full quota. Delete data, or raise the quota. "
         + "Otherwise the partitions are assigned by hashing after the next join or change to their list.")]
     public static partial void AssignmentEvicted(this ILogger logger, ZnodePath path);
+
+    [LoggerMessage(3421, LogLevel.Warning,
+        "The partition at {Path} has not run for {Duration}, while instances keep leaving soon after their start. "
+        + "This instance runs it until its owner does. Look for an instance that keeps crashing.")]
+    public static partial void PartitionUnattended(this ILogger logger, ZnodePath path, TimeSpan duration);
 }

@@ -27,6 +27,8 @@ internal sealed class PartitionMembership : IAsyncDisposable
         _keeping = Task.WhenAll(_keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));
     }
 
+    public string Id => _member.Id;
+
     /// <summary>Returns the names of the partitions that this instance runs.</summary>
     public HashSet<string> Update(PartitionState state)
     {

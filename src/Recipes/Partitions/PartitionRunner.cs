@@ -13,9 +13,14 @@ internal sealed class PartitionRunner(
     private readonly LockOptions _lockOptions = new LockOptions { Identity = options.Identity, Policy = options.Policy }.AsPart();
     private readonly Backoff _restart = new(options.RestartDelay, options.MaxRestartDelay);
 
+    /// <summary>The longest time between two runs, during which the lock is free.</summary>
+    public TimeSpan LongestDelay => _restart.First > _restart.Longest ? _restart.First : _restart.Longest;
+
+    public ZnodePath LockOf(string name) => LockName.ToPath(path / Partitioner.LocksName, name);
+
     public async Task RunAsync(string name, CancellationToken ended)
     {
-        var guard = new DistributedLock(_lockContext, name, LockName.ToPath(path / Partitioner.LocksName, name), _lockOptions);
+        var guard = new DistributedLock(_lockContext, name, LockOf(name), _lockOptions);
         using IDisposable assigned = Disposable.Create(name, failures.Forget);
         TimeSpan backoff = TimeSpan.Zero;
         while (!ended.IsCancellationRequested)

@@ -35,7 +35,9 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         string identity = options.Identity ?? RecipeContext.DefaultIdentity;
         using var failures = new FailureTracker(context, RecipeNames.Partition, path, identity);
         void RecordJoin(Exception? failure) => failures.RecordAttempt(FailureTracker.AllPartitions, failure);
-        var workers = new PartitionWorkers(new PartitionRunner(context, path, options, work, failures).RunAsync);
+        var runner = new PartitionRunner(context, path, options, work, failures);
+        var workers = new PartitionWorkers(runner.RunAsync);
+        var standIn = new PartitionStandIn(context, runner);
         using var hashing = new HashingReport(context, path);
         PartitionMembership? membership = null;
         try
@@ -44,7 +46,9 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
             await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
                 membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, RecordJoin);
-                workers.RunOnly(membership.Update(state));
+                HashSet<string> owned = membership.Update(state);
+                workers.RunOnly(owned);
+                standIn.Update(state, membership.Id, owned);
                 hashing.Update(state.View);
             }
         }
@@ -55,7 +59,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         finally
         {
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
-            Task stopped = workers.StopAsync();
+            Task stopped = Task.WhenAll(workers.StopAsync(), standIn.DisposeAsync().AsTask());
             if (membership is not null)
                 await membership.DisposeAsync();
             await stopped;

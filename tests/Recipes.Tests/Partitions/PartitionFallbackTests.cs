@@ -47,6 +47,20 @@ public sealed class PartitionFallbackTests
         Assert.Empty(group.Interrupted);
     }
 
+    [Fact]
+    public async Task The_warning_names_the_limit_on_a_sessions_ephemeral_znodes()
+    {
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Configure = static options => options.MaxEphemeralBytes = 2000 });
+        await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString);
+        await client.CreateAsync("/" + new string('x', 1910), default, new() { Kind = CreateKind.Ephemeral });
+        await using PartitionInstances group = new();
+
+        group.Start(client, ["a"]);
+
+        await group.UntilAsync(() => group.CountOf(3411) > 0);
+        Assert.Contains("maxEphemeralBytesPerSession", group.Log.GetSnapshot().First(static record => record.Id.Id == 3411).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(7, false)]
     [InlineData(8, true)]

@@ -48,6 +48,8 @@ public sealed class PartitionSharingOnApacheTests(ApacheFixture apache) : Partit
 
 public sealed class FixedListOnApacheTests(ApacheFixture apache) : FixedListContract(new ApacheRecipeFixture(apache));
 
+public sealed class CrashLoopOnApacheTests(ApacheFixture apache) : CrashLoopContract(new ApacheRecipeFixture(apache));
+
 [Trait("Category", "Gate")]
 public sealed class QueueOnApacheTests(ApacheFixture apache) : QueueContract(new ApacheRecipeFixture(apache));
 

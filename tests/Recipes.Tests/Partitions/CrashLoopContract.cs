@@ -1,0 +1,115 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Testing;
+using static Coordination.Recipes.Tests.PartitionInstances;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>An instance that restarts faster than its sessions expire always has a dead member in the group.</summary>
+public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(fixture)
+{
+    private const int StandingIn = 3421;
+
+    private static readonly TimeSpan FreeLimit = TimeSpan.FromSeconds(6);
+
+    private readonly ObservedTimeProvider _time = new();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_oldest_instance_runs_a_partition_of_dead_members_until_a_live_owner_wants_it(bool isFixed)
+    {
+        await using PartitionInstances group = new();
+        Start(group, _one, isFixed, _time);
+        IPersistentNode dead = await LoopAsync(group);
+
+        await _time.AdvanceToTimerAsync(FreeLimit);
+        await group.UntilCountsAsync(2);
+        group.Interrupted.Clear();
+        dead = await RestartAsync(dead);
+        Start(group, _two, isFixed, TimeProvider.System);
+        await RecipeFixture.UntilAsync(async () => (await RecipeFixture.ChildrenAsync(_one, Members)).Count == 3, "the instance has joined");
+        await dead.DisposeAsync();
+
+        await group.UntilCountsAsync(1, 1);
+        Assert.Single(group.Interrupted);
+        Assert.Single(group.Log.Problems());
+        Assert.Equal(1, group.CountOf(StandingIn));
+    }
+
+    [Fact]
+    public async Task An_owner_that_rests_between_two_runs_keeps_its_partition()
+    {
+        await using PartitionInstances group = new();
+        group.Start(_one, Names(2), _time);
+        await using IPersistentNode owner = await LoopAsync(group);
+        string name = Assert.Single(Names(2).Except(group.Owners.Keys, StringComparer.Ordinal));
+
+        for (int run = 0; run < 3; run++)
+        {
+            await _time.WaitForTimerAsync(FreeLimit);
+            _time.Advance(FreeLimit - TimeSpan.FromSeconds(1));
+            await _two.CreateAsync($"/work/partitions/{name}/lock-0000000000", default, new() { CreateParents = true });
+            await _two.DeleteAsync($"/work/partitions/{name}/lock-0000000000");
+        }
+
+        await _time.WaitForTimerAsync(FreeLimit);
+        Assert.Single(group.Owners);
+        Assert.Empty(group.Log.Problems());
+    }
+
+    [Fact]
+    public async Task The_oldest_instance_stops_standing_in_after_the_loop_has_ended()
+    {
+        await using PartitionInstances group = new();
+        group.Start(_one, Names(2), _time);
+        await using IPersistentNode last = await LoopAsync(group);
+        await _time.AdvanceToTimerAsync(FreeLimit);
+        await group.UntilCountsAsync(2);
+
+        _time.Advance(3 * _one.Session.Timeout);
+
+        await group.UntilCountsAsync(1);
+    }
+
+    private static void Start(PartitionInstances group, ICoordinationClient client, bool isFixed, TimeProvider clock)
+    {
+        if (isFixed)
+            group.StartFixed(client, Names(2), clock);
+        else
+            group.Start(client, Names(2), clock);
+    }
+
+    /// <summary>Returns the third dead member, which has inherited one of two partitions.</summary>
+    private async Task<IPersistentNode> LoopAsync(PartitionInstances group)
+    {
+        await group.UntilCountsAsync(2);
+        IPersistentNode first = await JoinAsync();
+        await UntilOwnerAsync(first);
+        await group.UntilCountsAsync(1);
+        return await RestartAsync(await RestartAsync(first));
+    }
+
+    private async Task<IPersistentNode> RestartAsync(IPersistentNode dead)
+    {
+        IPersistentNode next = await JoinAsync();
+        await dead.DisposeAsync();
+        await UntilOwnerAsync(next);
+        return next;
+    }
+
+    // With the highest ID, the live instance writes the assignment without a delay.
+    private async Task<IPersistentNode> JoinAsync()
+    {
+        byte[] digest = Encoding.UTF8.GetBytes(new PartitionSet(Names(2)).Digest);
+        IPersistentNode member = _two.CreateGroup(Members).Join(PartitionMember.NewId(new('f', PartitionSet.DigestLength)), digest);
+        await member.WaitUntilPresentAsync();
+        return member;
+    }
+
+    private Task UntilOwnerAsync(IPersistentNode member) => RecipeFixture.UntilAsync(
+        async () => await _two.TryGetAsync(Assignment) is { } znode && PartitionAssignment.Read(znode.Data)!.PartitionsOf(member.Path.Name).Any(),
+        "the dead member has a partition");
+}
+
+public sealed class CrashLoopOnEmbeddedServerTests() : CrashLoopContract(new EmbeddedFixture());
