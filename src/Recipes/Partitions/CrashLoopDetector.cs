@@ -6,19 +6,25 @@ internal sealed class CrashLoopDetector(TimeProvider time)
     // The members of the first update joined at an unknown time.
     private Dictionary<string, long?>? _joinedAt;
     private long? _lastEarlyLeave;
+    private long _loopEnd = long.MinValue;
 
-    /// <summary>Returns whether a member has just left within the window after its join, and within the window after another such leave.</summary>
-    public bool Update(IEnumerable<string> members, TimeSpan window)
+    /// <summary>Whether two members have recently left soon after their joins and soon after each other. Any thread can read it.</summary>
+    public bool IsLooping => time.GetTimestamp() < Volatile.Read(ref _loopEnd);
+
+    /// <param name="window">The longest time that counts as recent or soon.</param>
+    public void Update(IEnumerable<string> members, TimeSpan window)
     {
         long now = time.GetTimestamp();
         bool IsRecent(long? instant) => instant is { } then && time.GetElapsedTime(then, now) < window;
 
         Dictionary<string, long?> current = members.ToDictionary(static id => id, id => _joinedAt?.GetValueOrDefault(id, now), StringComparer.Ordinal);
         bool hasEarlyLeave = _joinedAt?.Any(member => !current.ContainsKey(member.Key) && IsRecent(member.Value)) ?? false;
-        bool isLoop = hasEarlyLeave && IsRecent(_lastEarlyLeave);
         _joinedAt = current;
-        if (hasEarlyLeave)
-            _lastEarlyLeave = now;
-        return isLoop;
+        if (!hasEarlyLeave)
+            return;
+
+        if (IsRecent(_lastEarlyLeave))
+            Volatile.Write(ref _loopEnd, now + (long)(window.TotalSeconds * time.TimestampFrequency));
+        _lastEarlyLeave = now;
     }
 }

@@ -36,8 +36,8 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         using var failures = new FailureTracker(context, RecipeNames.Partition, path, identity);
         void RecordJoin(Exception? failure) => failures.RecordAttempt(FailureTracker.AllPartitions, failure);
         var runner = new PartitionRunner(context, path, options, work, failures);
-        var workers = new PartitionWorkers(runner.RunAsync);
         var standIn = new PartitionStandIn(context, runner);
+        var workers = new PartitionWorkers(runner.RunAsync, standIn.RunAsync);
         using var hashing = new HashingReport(context, path);
         PartitionMembership? membership = null;
         try
@@ -46,9 +46,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
             await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
                 membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, RecordJoin);
-                HashSet<string> owned = membership.Update(state);
-                workers.RunOnly(owned);
-                standIn.Update(state, membership.Id, owned);
+                workers.RunOnly(membership.Update(state), standIn.Update(state, membership.Id));
                 hashing.Update(state.View);
             }
         }
@@ -59,7 +57,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         finally
         {
             // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
-            Task stopped = Task.WhenAll(workers.StopAsync(), standIn.DisposeAsync().AsTask());
+            Task stopped = workers.StopAsync();
             if (membership is not null)
                 await membership.DisposeAsync();
             await stopped;

@@ -59,17 +59,47 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task The_oldest_instance_stops_standing_in_after_the_loop_has_ended()
+    public async Task An_instance_that_becomes_the_owner_waits_for_its_own_lost_run()
     {
         await using PartitionInstances group = new();
         group.Start(_one, Names(2), _time);
-        await using IPersistentNode last = await LoopAsync(group);
+        IPersistentNode dead = await LoopAsync(group);
+        string name = Assert.Single(Names(2).Except(group.Owners.Keys, StringComparer.Ordinal));
         await _time.AdvanceToTimerAsync(FreeLimit);
         await group.UntilCountsAsync(2);
+        var mayStop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        group.Stopping = _ => mayStop.Task;
+        string guard = $"/work/partitions/{name}";
+        await _two.DeleteAsync($"{guard}/{Assert.Single(await RecipeFixture.ChildrenAsync(_two, guard))}");
 
-        _time.Advance(3 * _one.Session.Timeout);
+        await dead.DisposeAsync();
+        await RecipeFixture.UntilAsync(async () => await ReadAssignmentAsync() is { Shares.Length: 1 }, "the instance owns both");
+        await _one.SyncAsync(guard);
+        IReadOnlyList<string> early = await RecipeFixture.ChildrenAsync(_one, guard);
+        mayStop.SetResult();
 
-        await group.UntilCountsAsync(1);
+        Assert.Empty(early);
+        await RecipeFixture.UntilAsync(async () => await RecipeFixture.ChildrenAsync(_two, guard) is [_], "the owner has the lock");
+    }
+
+    [Theory]
+    [InlineData(20, 20)]
+    [InlineData(21, 0)]
+    public void An_instance_stands_in_only_for_a_short_list(int partitions, int watched)
+    {
+        RecipeContext context = RecipeContext.Of(_one) with { Time = _time };
+        using var failures = new FailureTracker(context, RecipeNames.Partition, PartitionInstances.Path, "self");
+        var standIn = new PartitionStandIn(context, new(context, PartitionInstances.Path, new(), static (_, _) => Task.CompletedTask, failures));
+        var set = new PartitionSet(Names(partitions));
+        HashSet<string> names = [];
+
+        foreach (string other in (string[])["a", "b", "c", "d"])
+        {
+            PartitionGroupView view = new([new("self", set.Digest), new(other, set.Digest)], PartitionAssignment.None, Version: 0) { Oldest = "self" };
+            names = standIn.Update(new(view, set), "self");
+        }
+
+        Assert.Equal(watched, names.Count);
     }
 
     private static void Start(PartitionInstances group, ICoordinationClient client, bool isFixed, TimeProvider clock)
@@ -108,8 +138,10 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
     }
 
     private Task UntilOwnerAsync(IPersistentNode member) => RecipeFixture.UntilAsync(
-        async () => await _two.TryGetAsync(Assignment) is { } znode && PartitionAssignment.Read(znode.Data)!.PartitionsOf(member.Path.Name).Any(),
-        "the dead member has a partition");
+        async () => (await ReadAssignmentAsync())?.PartitionsOf(member.Path.Name).Any() ?? false, "the dead member has a partition");
+
+    private async Task<PartitionAssignment?> ReadAssignmentAsync() =>
+        await _two.TryGetAsync(Assignment) is { } znode ? PartitionAssignment.Read(znode.Data) : null;
 }
 
 public sealed class CrashLoopOnEmbeddedServerTests() : CrashLoopContract(new EmbeddedFixture());

@@ -21,13 +21,16 @@ public sealed class CrashLoopDetectorTests
 
         foreach (string id in (string[])["a", "b", "c"])
         {
-            Assert.False(detector.Update(["self", id], Window));
+            detector.Update(["self", id], Window);
             _time.Advance(TimeSpan.FromSeconds(lifetime));
-            results.Add(detector.Update(["self"], Window));
+            detector.Update(["self"], Window);
+            results.Add(detector.IsLooping);
             _time.Advance(TimeSpan.FromSeconds(pause));
         }
 
         Assert.Equal([false, isLoop, isLoop], results);
+        _time.Advance(Window);
+        Assert.False(detector.IsLooping);
     }
 
     [Fact]
@@ -39,6 +42,9 @@ public sealed class CrashLoopDetectorTests
             ["a", "b", "c"], ["a", "b", "c", "self"], ["b", "c", "self"], ["b", "c", "self", "y"], ["c", "self", "y"], ["self", "y", "z"],
         ];
 
-        Assert.All(steps, members => Assert.False(detector.Update(members, Window)));
+        foreach (string[] members in steps)
+            detector.Update(members, Window);
+
+        Assert.False(detector.IsLooping);
     }
 }
