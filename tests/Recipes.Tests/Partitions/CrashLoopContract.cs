@@ -107,7 +107,7 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
         if (isFixed)
             group.StartFixed(client, Names(2), clock);
         else
-            group.Start(client, Names(2), clock);
+            _ = group.Start(client, Names(2), clock);
     }
 
     /// <summary>Returns the third dead member, which has inherited one of two partitions.</summary>
