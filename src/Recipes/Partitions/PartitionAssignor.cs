@@ -59,7 +59,8 @@ internal static class PartitionAssignor
             .ThenBy(static id => id, StringComparer.Ordinal)
             .Select((id, rank) => (id, (total + candidates.Length - 1 - rank) / candidates.Length))
             .ToDictionary(StringComparer.Ordinal);
-        var free = new Queue<string>(held.SelectMany(own => own.Value.Skip(quotas.GetValueOrDefault(own.Key))));
+        var free = new Queue<string>(
+            held.SelectMany(own => quotas.TryGetValue(own.Key, out int quota) ? own.Value.Skip(quota) : Rotate(own.Key, own.Value)));
         foreach ((string id, int quota) in quotas.Where(static quota => quota.Value > 0))
         {
             string[] kept = held.GetValueOrDefault(id, []);
@@ -68,5 +69,12 @@ internal static class PartitionAssignor
                 partitions[i] = i < kept.Length ? kept[i] : free.Dequeue();
             yield return new(id, sets, partitions);
         }
+    }
+
+    /// <summary>In a fixed order, a crash loop would always pass the same partitions to the next dead member.</summary>
+    private static IEnumerable<string> Rotate(string formerOwner, string[] partitions)
+    {
+        int first = (int)(RendezvousHash.Weight(formerOwner, "") % (ulong)Math.Max(1, partitions.Length));
+        return partitions.Skip(first).Concat(partitions.Take(first));
     }
 }

@@ -10,6 +10,29 @@ public sealed class PartitionAssignorTests
     private readonly List<(string Partition, string From, string? To)> _moves = [];
     private PartitionAssignment _assignment = PartitionAssignment.None;
 
+    [Theory]
+    [InlineData(59)]
+    [InlineData(99)]
+    [InlineData(199)]
+    public void Every_partition_of_a_long_list_reaches_a_live_member_during_a_crash_loop(int count)
+    {
+        var set = new PartitionSet(PartitionInstances.Names(count));
+        var members = new Dictionary<string, string>(StringComparer.Ordinal) { ["a"] = set.Digest, ["b"] = set.Digest, ["dead0"] = set.Digest };
+        PartitionAssignment assignment = PartitionAssignor.Next(PartitionAssignment.None, members, set);
+        HashSet<string> waiting = set.Keys.ToHashSet(StringComparer.Ordinal);
+
+        for (int start = 1; start < 200; start++)
+        {
+            members[$"dead{start}"] = set.Digest;
+            assignment = PartitionAssignor.Next(assignment, members, set);
+            members.Remove($"dead{start - 2}");
+            assignment = PartitionAssignor.Next(assignment, members, set);
+            waiting.ExceptWith(assignment.PartitionsOf("a").Concat(assignment.PartitionsOf("b")));
+        }
+
+        Assert.Empty(waiting);
+    }
+
     [Fact]
     public void Every_listed_partition_has_one_owner_that_lists_it_and_unused_sets_are_dropped()
     {
