@@ -92,6 +92,7 @@
 - name: Reference
   items:
     - href: reference/configuration.md
+    - href: reference/live-configuration.md
     - href: reference/metrics.md
     - href: reference/log-events.md
     - href: reference/compatibility.md
