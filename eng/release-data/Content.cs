@@ -98,5 +98,20 @@ internal static class Content
         await client.CreateAsync("/config/Shop/Empty");
     }
 
+    /// <summary>Removes two protected keys. One ACL is kept beside its root, and the other inside, because that root is the chroot.</summary>
+    public static async Task WriteKeptAclsAsync(ICoordinationClient client, string connectionString)
+    {
+        CreateOptions secret = new() { Acl = [new(Permissions.All, "ip", "127.0.0.1")] };
+        foreach (ZnodePath root in (ZnodePath[])["/vault", "/billing"])
+        {
+            await client.CreateAsync(root);
+            await client.CreateAsync(root / "Password", Bytes("first"), secret);
+        }
+
+        await using CoordinationClient billing = CoordinationClient.Create($"{connectionString}/billing");
+        await new ConfigurationWriter(client, "/vault").RemoveAsync("Password");
+        await new ConfigurationWriter(billing, "/").RemoveAsync("Password");
+    }
+
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

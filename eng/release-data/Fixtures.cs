@@ -52,6 +52,8 @@ internal sealed class Fixtures(string output)
         DirectoryInfo recovery = Directory.CreateTempSubdirectory("recovery-");
         using IDisposable application = await HostedContent.WriteAsync(client, server.ConnectionString, recovery.FullName);
         await KeepRecoveryFileAsync(recovery, server.ConnectionString);
+        using IDisposable workers = await WorkContent.WriteAsync(client, server.ConnectionString);
+        await Content.WriteKeptAclsAsync(client, server.ConnectionString);
         await OrleansRows.WriteAsync(client);
         await WriteProtectedTextAsync(server.ConnectionString);
         await WriteFallbackFileAsync(server.ConnectionString);
@@ -95,6 +97,7 @@ internal sealed class Fixtures(string output)
         }
 
         await HideDirectoryAsync(directory, "zoo.cfg*");
+        await HideOriginAsync(directory);
     }
 
     /// <summary>Records three embedded members, which have no zoo.cfg and keep their configuration in ensemble.dynamic.</summary>
@@ -160,6 +163,17 @@ internal sealed class Fixtures(string output)
         {
             string text = await File.ReadAllTextAsync(file);
             await File.WriteAllTextAsync(file, text.Replace(directory, "{directory}", StringComparison.Ordinal));
+        }
+    }
+
+    /// <summary>Replaces the directory and this machine's name in the <c>members.local</c> files.</summary>
+    public static async Task HideOriginAsync(string directory)
+    {
+        await HideDirectoryAsync(directory, "members.local");
+        foreach (string file in Directory.GetFiles(directory, "members.local", SearchOption.AllDirectories))
+        {
+            string text = await File.ReadAllTextAsync(file);
+            await File.WriteAllTextAsync(file, text.Replace($"host={Dns.GetHostName()}\n", "host={host}\n", StringComparison.Ordinal));
         }
     }
 

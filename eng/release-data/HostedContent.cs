@@ -55,7 +55,7 @@ internal static class HostedContent
         return host;
     }
 
-    private static async Task WaitAsync(Func<Task<bool>> condition)
+    public static async Task WaitAsync(Func<Task<bool>> condition)
     {
         using CancellationTokenSource timeout = new(Hang.Limit);
         while (!await condition())

@@ -96,6 +96,7 @@ internal sealed class ToolFiles(string directory)
 
         await Fixtures.HideDirectoryAsync(InEnsemble(""), "*");
         await Fixtures.HideDirectoryAsync(directory, "zoo.cfg*");
+        await Fixtures.HideOriginAsync(directory);
     }
 
     /// <summary>Records a server's data and the folder of <c>init</c>, with two applications, two people and a revoked certificate.</summary>

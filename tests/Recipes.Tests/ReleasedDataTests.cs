@@ -2,6 +2,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 using Coordination.Server;
 using Coordination.Testing;
 using Microsoft.AspNetCore.DataProtection;
@@ -11,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// The recipes can read the data that earlier releases wrote. The data is in tests/Releases, written by eng/release-data/Content.cs.
+/// The recipes can read the data that earlier releases wrote. The data is in tests/Releases, written by eng/release-data.
 /// </summary>
 public sealed class ReleasedDataTests : IAsyncDisposable
 {
@@ -24,6 +26,11 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     public static TheoryData<string> ReleasesWithJobsAndHistory => [.. ReleasedFiles.Since("0.2.0")];
 
     public static TheoryData<string> ReleasesWithJobAttempts => [.. ReleasedFiles.Since("0.3.0")];
+
+    public static TheoryData<string> ReleasesWithWork => [.. ReleasedFiles.Since("0.8.0")];
+
+    /// <summary>The ACL of the first root is kept beside it, and that of the second inside it.</summary>
+    public static MatrixTheoryData<string, string> RootsWithKeptAcls => new(ReleasedFiles.Since("0.8.0"), ["/vault", "/billing"]);
 
     public async ValueTask DisposeAsync()
     {
@@ -229,6 +236,68 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         Assert.Equal((Assert.Single(export.Runs).ScheduledTime, 2), (retry.ScheduledTime, retry.Attempt));
         Assert.True(retry.RetryTime > retry.ScheduledTime);
         Assert.Empty((await jobs.CancelAsync("export")).PendingRuns);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithWork))]
+    public async Task A_job_keeps_the_last_failure_that_an_earlier_release_stored_apart_from_its_attempts(string release)
+    {
+        var jobs = new ScheduledJobManager(await OpenAsync(release));
+
+        await jobs.PauseAsync("import");
+        ScheduledJobStatus import = (await jobs.GetAsync("import"))!;
+
+        Assert.Equal(Enumerable.Repeat(ScheduledJobOutcome.Succeeded, 10), import.Runs.Select(static run => run.Outcome));
+        Assert.Contains("The feed is empty.", import.LastFailure?.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithWork))]
+    public async Task Failure_reports_from_an_earlier_release_name_their_work_instance_and_exception(string release)
+    {
+        IReadOnlyList<FailureReport> reports = await WorkInspector.ReadFailuresAsync(await OpenAsync(release), ZnodePath.Root);
+
+        Assert.Equal(
+            ["/work/outbox worker-1 1 term System.TimeoutException", "/work/tenants worker-1 1 globex System.IO.IOException"],
+            from report in reports
+            from failure in report.Failures
+            select $"{report.Path} {report.Instance} {report.Count} {failure.Partition ?? "term"} {failure.ExceptionType}");
+        Assert.All(reports, static report => Assert.NotEqual(default, report.Failures[0].Since));
+    }
+
+    /// <summary>The recorded member only lists its digest, so a new member learns the other two names from the assignment.</summary>
+    [Theory]
+    [MemberData(nameof(ReleasesWithWork))]
+    public async Task A_new_member_extends_the_assignment_of_an_earlier_release(string release)
+    {
+        CoordinationClient client = await OpenAsync(release);
+        await using PartitionInstances instances = new(path: "/work/tenants");
+        PartitionerDescription recorded = await DescribeAsync();
+
+        instances.Start(client, ["initech"]);
+        await instances.UntilCountsAsync(1);
+        PartitionerDescription extended = await DescribeAsync();
+
+        Assert.Equal(
+            [("acme", PartitionStatus.Running, "worker-1"), ("globex", PartitionStatus.Failing, "worker-1")],
+            recorded.Partitions.Select(static partition => (partition.Name, partition.State, partition.Owner!)));
+        Assert.Equal(["acme", "globex", "initech"], extended.Partitions.Select(static partition => partition.Name));
+        Assert.Equal((true, true), (recorded.IsComplete, extended.IsComplete));
+
+        async Task<PartitionerDescription> DescribeAsync() =>
+            Assert.Single((await RecipeInspector.ScanAsync(client, ZnodePath.Root, new() { IncludeWork = true })).Work.Partitioners);
+    }
+
+    [Theory]
+    [MemberData(nameof(RootsWithKeptAcls))]
+    public async Task An_ACL_that_an_earlier_release_kept_applies_when_its_key_returns(string release, string root)
+    {
+        CoordinationClient client = await OpenAsync(release);
+        Assert.Null(await client.ExistsAsync($"{root}/Password"));
+
+        await new ConfigurationWriter(client, root).SetAsync("Password", "second");
+
+        Assert.Equal(new Acl(Permissions.All, "ip", "127.0.0.1"), Assert.Single((await client.GetAclAsync($"{root}/Password")).Entries));
     }
 
     private void AssertConfiguration(string? fallbackFile)

@@ -31,6 +31,9 @@ public enum MemberKind
     /// <summary>The Coordination server of release 0.6.0. Only the full suite builds it.</summary>
     SeventhRelease,
 
+    /// <summary>The Coordination server of release 0.7.0. Only the full suite builds it.</summary>
+    EighthRelease,
+
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

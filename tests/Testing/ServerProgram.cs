@@ -75,6 +75,7 @@ public static class ServerProgram
         MemberKind.FifthRelease => "0.4.0",
         MemberKind.SixthRelease => "0.5.0",
         MemberKind.SeventhRelease => "0.6.0",
+        MemberKind.EighthRelease => "0.7.0",
         _ => ReleasedFiles.Latest,
     };
 

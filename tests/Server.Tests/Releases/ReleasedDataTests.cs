@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -26,6 +27,8 @@ public sealed partial class ReleasedDataTests
     public static TheoryData<string> ReleasesWithGrowth => [.. ReleasedFiles.Since("0.6.0")];
 
     public static TheoryData<string> ReleasesWithLastMembers => [.. ReleasedFiles.Since("0.7.0")];
+
+    public static TheoryData<string> ReleasesWithLocalMembers => [.. ReleasedFiles.Since("0.8.0")];
 
     /// <summary>
     /// Both root znodes have the same kinds of children. One subtree is recovered from the snapshot, the other from the log.
@@ -262,6 +265,27 @@ public sealed partial class ReleasedDataTests
         await hosts.WaitForZnodeAsync("/after-growth");
     }
 
+    /// <summary>A standalone server finds its former voters only in <c>members.local</c>, and checks them only on the recorded host and path.</summary>
+    [Theory]
+    [MemberData(nameof(ReleasesWithLocalMembers))]
+    public async Task A_member_of_an_earlier_release_refuses_to_start_standalone_beside_its_former_voters(string release)
+    {
+        await using HostFolders hosts = new();
+        DeployGrown(hosts, release);
+        hosts.Edit(1, "data/members.local", "{host}", Dns.GetHostName());
+        hosts.Edit(1, "data/members.local", "{directory}/host-1/data", Path.GetFullPath(hosts.PathOf(1, "data")));
+        hosts.Edit(1, "zoo.cfg", "reconfigEnabled=true", "");
+        hosts.Edit(1, "zoo.cfg", "standaloneEnabled=false", "");
+        hosts.Deploy(2, 1, 2, 3);
+        hosts.Deploy(3, 1, 2, 3);
+        await hosts.StartAsync(2, 3);
+        await hosts.WaitForLeaderAsync();
+
+        var refusal = await Assert.ThrowsAsync<ServerConfigurationException>(() => hosts.StartAsync(1));
+
+        Assert.Contains("refuses to serve alone", refusal.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Copies the three hosts, moves their saved member lists to free ports, and gives each its first <c>zoo.cfg</c>.</summary>
     private static void DeployGrown(HostFolders hosts, string release)
     {
@@ -271,7 +295,7 @@ public sealed partial class ReleasedDataTests
             hosts.CopyFrom(ReleasedFiles.PathOf(release, "grown", $"host-{id}"), id);
             hosts.Deploy(id, [.. ids.Where(listed => listed == 1 || listed == id)]);
             string folder = hosts.PathOf(id, "");
-            string[] lists = [.. Directory.GetFiles(folder, "zoo.cfg.dynamic.*"), .. Directory.GetFiles(hosts.PathOf(id, "data"), "members.last")];
+            string[] lists = [.. Directory.GetFiles(folder, "zoo.cfg.dynamic.*"), .. Directory.GetFiles(hosts.PathOf(id, "data"), "members.l*")];
             foreach (string name in lists.Select(file => Path.GetRelativePath(folder, file)))
                 Array.ForEach(ids, other => hosts.Edit(id, name, $"127.0.0.{other}:2888:3888:participant", hosts.LineOf(other)));
         }
@@ -402,7 +426,7 @@ public sealed partial class ReleasedDataTests
         {
             IEnumerable<string> files = Directory.GetFiles(directory, "zoo.cfg*", SearchOption.AllDirectories)
                 .Concat(Directory.GetFiles(directory, "ensemble.dynamic*", SearchOption.AllDirectories))
-                .Concat(Directory.GetFiles(directory, "members.last", SearchOption.AllDirectories));
+                .Concat(Directory.GetFiles(directory, "members.l*", SearchOption.AllDirectories));
             foreach (string file in files)
             {
                 string text = Port.Replace(File.ReadAllText(file), recorded => Replacement(recorded.Value));

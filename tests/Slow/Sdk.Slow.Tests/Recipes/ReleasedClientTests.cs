@@ -98,6 +98,8 @@ public abstract class ReleasedClientTests(string release)
 
     public sealed class SeventhRelease() : RecentRelease("0.6.0");
 
+    public sealed class EighthRelease() : RecentRelease("0.7.0");
+
     [Trait("Category", "Gate")]
     public sealed class LatestRelease() : RecentRelease(ReleasedFiles.Latest);
 }

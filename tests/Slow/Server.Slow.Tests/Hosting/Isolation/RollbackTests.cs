@@ -8,6 +8,7 @@ public sealed class RollbackTests
     [Theory]
     [InlineData(MemberKind.LatestRelease, false)]
     [InlineData(MemberKind.LatestRelease, true)]
+    [InlineData(MemberKind.EighthRelease, true)]
     [InlineData(MemberKind.SeventhRelease, true)]
     [InlineData(MemberKind.SixthRelease, true)]
     [InlineData(MemberKind.FifthRelease, true)]
@@ -20,6 +21,7 @@ public sealed class RollbackTests
 
     [Theory]
     [InlineData(MemberKind.LatestRelease)]
+    [InlineData(MemberKind.EighthRelease)]
     [InlineData(MemberKind.SeventhRelease)]
     [InlineData(MemberKind.SixthRelease)]
     [InlineData(MemberKind.FifthRelease)]
