@@ -21,7 +21,8 @@ internal sealed class JobExecutor(
     private string Name => store.Path.Name;
 
     /// <param name="record">The record in which the attempt was started.</param>
-    public async Task RunAsync(JobRecord record, IFenced holder, IObservable<JobView?> views, CancellationToken stopping)
+    /// <returns>Whether the job threw or timed out.</returns>
+    public async Task<bool> RunAsync(JobRecord record, IFenced holder, IObservable<JobView?> views, CancellationToken stopping)
     {
         ScheduledJobRun run = record.Runs[0];
         Activity? activity = StartActivity(run);
@@ -54,6 +55,8 @@ internal sealed class JobExecutor(
                 .SetStatus(outcome == ScheduledJobOutcome.Succeeded ? ActivityStatusCode.Unset : ActivityStatusCode.Error, message);
             Stop(activity);
         }
+
+        return outcome == ScheduledJobOutcome.Failed && reason != JobRecord.Canceled;
     }
 
     /// <summary>Adds the innermost cause, because an outer message often only says to look there.</summary>

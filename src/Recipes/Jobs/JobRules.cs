@@ -11,6 +11,11 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     /// <summary>How late an occurrence can start before it counts as missed.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
+    /// <summary>The longest random delay before trying the lock. Without the delay, the fastest instance would run every job.</summary>
+    public static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan LongestHeadStart = TimeSpan.FromSeconds(2) - Spread;
+
     /// <summary>
     /// The name of the ephemeral znode that announces this instance. It starts with a hash of the instance's schedule, so that other
     /// instances can see which schedules are in use.
@@ -24,6 +29,20 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     public bool MayRun(JobRecord? record, IEnumerable<string> instances) =>
         record is null || HasOwnSchedule(record)
         || !instances.Any(name => name.StartsWith(PrefixOf(record.Schedule, record.TimeZone), StringComparison.Ordinal));
+
+    /// <summary>
+    /// Returns how long this instance lets the others try first after its own failure. That is at most half of the time until the next
+    /// occurrence, so that a job that fails on every instance misses none.
+    /// </summary>
+    public TimeSpan HeadStartOfOthers(IEnumerable<string> instances, DateTimeOffset now)
+    {
+        string prefix = PrefixOf(schedule.Text, schedule.ZoneId);
+        if (!instances.Any(name => name.StartsWith(prefix, StringComparison.Ordinal) && !name.StartsWith(InstanceName, StringComparison.Ordinal)))
+            return TimeSpan.Zero;
+
+        TimeSpan available = (schedule.After(now) - now - Spread) / 2 ?? LongestHeadStart;
+        return new(Math.Clamp(available.Ticks, 0, LongestHeadStart.Ticks));
+    }
 
     public JobRecord Create(DateTimeOffset now) =>
         new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now)) { Attempts = JobAttempts.None };

@@ -10,9 +10,6 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class JobRunner
 {
-    /// <summary>The longest random delay before trying the lock. Without the delay, the fastest instance would run every job.</summary>
-    private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
-
     /// <summary>How long an instance that finished its run during an outage has to record that, once its old session has ended.</summary>
     private static readonly TimeSpan LateResult = TimeSpan.FromMilliseconds(500);
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
@@ -33,6 +30,7 @@ internal sealed class JobRunner
     private bool _isStandingBy;
     private bool _isAhead;
     private bool _hasWarnedOfClock;
+    private bool _hasFailed;
 
     public JobRunner(
         RecipeContext context,
@@ -129,17 +127,21 @@ internal sealed class JobRunner
         }
 
         bool isLost = view!.ReadRecord()?.Unfinished is { Outcome: ScheduledJobOutcome.Running };
-        if (!_clock.IsReplaced && (isLost || !_clock.NeedsSample))
+        if (!_clock.IsReplaced && (isLost || _hasFailed || !_clock.NeedsSample))
         {
-            await Task.Delay((isLost ? LateResult : TimeSpan.Zero) + (Spread * Random.Shared.NextDouble()), _context.Time, stopping);
-            if (!HasWork(_watch.View, out _))
+            TimeSpan headStart = _hasFailed ? _rules.HeadStartOfOthers(view.Instances, _clock.Now!.Value) : TimeSpan.Zero;
+            TimeSpan spread = JobRules.Spread * Random.Shared.NextDouble();
+            await Task.Delay((isLost ? LateResult : TimeSpan.Zero) + headStart + spread, _context.Time, stopping);
+
+            // If the record has changed, a different run may be due now, for which the others have had no head start.
+            if (!HasWork(_watch.View, out _) || (_hasFailed && _watch.View?.State?.Stat.Mzxid != view.State?.Stat.Mzxid))
                 return;
         }
 
         bool wasJustLocked = _watch.WasJustLocked;
         await using IDistributedLockHandle? handle = await TryLockAsync(stopping);
         if (handle is not null && await AdvanceAsync(handle, wasJustLocked, stopping) is { } started)
-            await _executor.RunAsync(started, handle, _watch.Views, stopping);
+            _hasFailed = await _executor.RunAsync(started, handle, _watch.Views, stopping);
     }
 
     /// <summary>Whether to try to acquire the job's lock now. If not, <paramref name="due"/> is the time of the next check.</summary>

@@ -1,0 +1,167 @@
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
+using static Coordination.Recipes.Tests.JobApplication;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>After its own failure, an instance lets the others try first.</summary>
+public sealed class FailingInstanceTests : IAsyncLifetime
+{
+    private readonly FakeTimeProvider _serverClock = new(Start.AddHours(2).AddMilliseconds(-1));
+    private readonly JobApplication _app = new();
+    private EmbeddedServer _server = null!;
+    private CoordinationClient _failing = null!;
+    private CoordinationClient _other = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await FrozenTime.StartServerAsync(new() { TimeProvider = _serverClock });
+        (_failing, _other) = (FrozenTime.CreateClient(_server.ConnectionString), FrozenTime.CreateClient(_server.ConnectionString));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        await _failing.DisposeAsync();
+        await _other.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("0 2 * * *", 0)]
+    [InlineData("@manual", 1)]
+    public async Task Another_instance_gets_the_next_occurrence_or_the_retry_and_the_runs_after_it(string cron, int retries)
+    {
+        await StartAsync(_failing, new EagerClock(), cron, retries);
+        JobAttempt first = await TriggerAsync();
+        await StartAsync(_other, TimeProvider.System, cron, retries);
+        await UntilAsync(_failing, static job => job.Instances == 2);
+
+        await FailAsync(first);
+
+        JobAttempt next = await _app.NextAsync();
+        Assert.Equal((retries + 1, retries > 0), (next.Context.Attempt, next.Context.IsManual));
+        for (int i = 0; i < 5; i++)
+        {
+            Assert.Same(_other, next.Client);
+            next.End.SetResult();
+            next = await TriggerAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_single_instance_does_not_wait()
+    {
+        await StartAsync(_failing, new EagerClock(), retries: 1);
+
+        await FailAsync(await TriggerAsync());
+
+        Assert.Equal(2, (await _app.CompleteNextAsync()).Attempt);
+    }
+
+    [Fact]
+    public async Task A_job_that_fails_on_all_instances_is_still_retried()
+    {
+        await StartAsync(_failing, TimeProvider.System, retries: 2);
+        await StartAsync(_other, TimeProvider.System, retries: 2);
+
+        await FailAsync(await TriggerAsync());
+        await FailAsync(await _app.NextAsync());
+
+        Assert.Equal(3, (await _app.CompleteNextAsync()).Attempt);
+    }
+
+    [Fact]
+    public async Task No_instance_waits_under_a_test_clock()
+    {
+        foreach (CoordinationClient client in (CoordinationClient[])[_failing, _other])
+            await _app.StartAsync(client, "@manual", static options => (options.MaxRetries, options.RetryDelay) = (2, TimeSpan.Zero), new EagerClock());
+        await UntilAsync(_failing, static job => job.Instances == 2);
+
+        await FailAsync(await TriggerAsync());
+        await FailAsync(await _app.NextAsync());
+
+        Assert.Equal(3, (await _app.CompleteNextAsync()).Attempt);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_instance_does_not_wait_after_a_success_or_a_canceled_run(bool succeeds)
+    {
+        await StartAsync(_failing, new EagerClock());
+        await FailAsync(await TriggerAsync());
+        JobAttempt attempt = await TriggerAsync();
+
+        // This instance is registered, but never tries to run the job.
+        string instances = "/scheduled-jobs/report/instances";
+        await _failing.CreateAsync($"{instances}/{new JobRules(JobSchedule.Parse("@manual"), skipsMissedRuns: false, "idle").InstanceName}", default);
+        if (!succeeds)
+        {
+            await new ScheduledJobManager(_other).CancelAsync(Name);
+            await Task.Delay(Hang.Limit, attempt.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        attempt.End.SetResult();
+        await UntilAsync(_other, static job => job.Instances == 2 && job.Runs[0].Duration is not null);
+
+        Assert.Same(_failing, (await TriggerAsync()).Client);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3600)]
+    public void The_wait_ends_within_two_seconds_and_before_the_next_occurrence(int seconds)
+    {
+        JobRules own = RulesOf(seconds);
+        string[] instances = [own.InstanceName, RulesOf(seconds).InstanceName];
+        TimeSpan period = TimeSpan.FromSeconds(seconds);
+
+        Assert.True(own.HeadStartOfOthers(instances, Start) > JobRules.Spread);
+        for (TimeSpan left = period; left > JobRules.Spread; left *= 0.9)
+        {
+            TimeSpan longest = own.HeadStartOfOthers(instances, Start + period - left) + JobRules.Spread;
+            Assert.True(longest < left && longest <= TimeSpan.FromSeconds(2), $"It waits {longest} of {left}.");
+        }
+    }
+
+    [Fact]
+    public void An_instance_does_not_wait_for_one_with_another_schedule()
+    {
+        JobRules own = RulesOf(seconds: 60);
+
+        Assert.Equal(TimeSpan.Zero, own.HeadStartOfOthers([own.InstanceName, RulesOf(seconds: 30).InstanceName], Start));
+    }
+
+    private static JobRules RulesOf(int seconds) => new(JobSchedule.Every(TimeSpan.FromSeconds(seconds)), skipsMissedRuns: false, "web");
+
+    private async Task StartAsync(CoordinationClient client, TimeProvider localClock, string cron = "@manual", int retries = 0) =>
+        await _app.StartAsync(
+            client, cron, options => (options.TimeProvider, options.MaxRetries, options.RetryDelay) = (null, retries, TimeSpan.Zero), localClock);
+
+    private async Task<JobAttempt> TriggerAsync()
+    {
+        await UntilAsync(_other, static _ => true);
+        await new ScheduledJobManager(_other).TriggerAsync(Name);
+        return await _app.NextAsync();
+    }
+
+    /// <summary>Fails an attempt, and moves the servers' clock to its end, where its retry is due.</summary>
+    private async Task FailAsync(JobAttempt attempt)
+    {
+        long token = attempt.Context.FencingToken;
+        attempt.End.SetException(new IOException("The connection string is wrong."));
+        ScheduledJobStatus status = await UntilAsync(_other, job => job.Runs.Any(run => run.FencingToken == token && run.Duration is not null));
+        _serverClock.Advance(status.Runs.Single(run => run.FencingToken == token).Duration!.Value + TimeSpan.FromMilliseconds(2));
+    }
+
+    /// <summary>Skips the random delay before the lock, so that its instance is the first to try. A longer delay never ends.</summary>
+    private sealed class EagerClock : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => base.CreateTimer(
+            callback, state, dueTime >= TimeSpan.Zero && dueTime <= TimeSpan.FromMilliseconds(100) ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, period);
+    }
+}
