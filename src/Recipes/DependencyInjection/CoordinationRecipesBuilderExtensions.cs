@@ -68,7 +68,7 @@ public static class CoordinationRecipesBuilderExtensions
             RecipeContext context = services.Recipes(key);
             ElectedServiceOptions options = services.OptionsNamed<ElectedServiceOptions>(own);
             TService service = ActivatorUtilities.CreateInstance<TService>(services);
-            service.Attach(new LeaderLatch(context, path, options), context.Logger, context.Time, options);
+            service.Attach(new LeaderLatch(context, path, options), context.Logger, context.Time, options, services.GetService<IHostApplicationLifetime>());
             return service;
         });
         builder.Services.AddSingleton(services => services.GetRequiredKeyedService<TService>(own));

@@ -105,12 +105,17 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         GC.SuppressFinalize(this);
     }
 
-    internal void Attach(LeaderLatch latch, ILogger logger, TimeProvider time, ElectedServiceOptions options)
+    internal void Attach(
+        LeaderLatch latch, ILogger logger, TimeProvider time, ElectedServiceOptions options, IHostApplicationLifetime? lifetime = null)
     {
         _latch = latch;
         _logger = logger;
         _time = time;
         _options = options;
+
+        // The host stops its services one at a time, so their grace periods would otherwise add up.
+        if (options.GracePeriod > TimeSpan.Zero)
+            lifetime?.ApplicationStopping.UnsafeRegister(static stop => _ = ((CancellationTokenSource)stop!).CancelAsync(), _stop);
     }
 
     internal Task ExecuteForTestAsync(LeaderTerm term, CancellationToken stoppingToken) => ExecuteAsync(term, stoppingToken);

@@ -19,7 +19,8 @@ public sealed class ElectedServiceOptions : ElectionOptions
     /// </summary>
     /// <remarks>
     /// <see cref="LeaderTerm.EndRequestedToken"/> is canceled at the start of this period and the stopping token at its end. The period
-    /// must fit within the host's shutdown timeout. It does not apply when leadership is lost.
+    /// must fit within the host's shutdown timeout. At shutdown, it begins on <c>ApplicationStopping</c>, so the periods of all services
+    /// run at the same time. It does not apply when leadership is lost.
     /// </remarks>
     public TimeSpan GracePeriod { get; set; }
 

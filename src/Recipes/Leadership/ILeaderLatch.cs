@@ -60,8 +60,11 @@ public interface ILeaderLatch : IAsyncDisposable
 
     /// <summary>
     /// Asks the current leader to resign by canceling its <see cref="LeaderTerm.EndRequestedToken"/>. Curator leaders ignore the request.
-    /// Do not call this in an election with Curator's <c>LeaderLatch</c>: if that is next in line, it stops watching and never leads.
     /// </summary>
+    /// <remarks>
+    /// In an election with Curator's <c>LeaderLatch</c>, call this only on the latch that leads. Any other latch writes the leader's znode,
+    /// and a Curator latch that is next in line then stops watching and never leads.
+    /// </remarks>
     /// <param name="cancellationToken">A token to cancel the operation.</param>
     /// <returns><see langword="true"/> if the request was sent to a leader; otherwise, <see langword="false"/>.</returns>
     ValueTask<bool> RequestHandoverAsync(CancellationToken cancellationToken = default);

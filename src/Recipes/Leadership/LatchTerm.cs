@@ -47,6 +47,8 @@ internal sealed class LatchTerm : LeaderTerm
         }
     }
 
+    public bool IsHeld => _hold.IsHeld;
+
     private Hold Checked
     {
         get

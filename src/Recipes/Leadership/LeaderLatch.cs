@@ -119,10 +119,20 @@ internal sealed class LeaderLatch : ILeaderLatch
     public async ValueTask<bool> RequestHandoverAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
+        if (Volatile.Read(ref _term) is { IsHeld: true } own)
+        {
+            own.RequestEnd();
+            return true;
+        }
 
         // Keep the leader's ID, because observers need it and a leader that ignores the request never writes it back.
         QueueSnapshot queue = await new ContenderReader(_context.Client, _queue.Path, _rules).ListAsync(cancellationToken);
-        return queue.First is { } leader && await ReleaseRequest.SendAsync(_context.Client, _queue.Path / leader, keepsData: true, cancellationToken);
+        if (queue.First is not { } leader || !await ReleaseRequest.SendAsync(_context.Client, _queue.Path / leader, keepsData: true, cancellationToken))
+            return false;
+
+        if (_rules == QueueRules.Latch && queue.InOrder().ElementAtOrDefault(1).Name is { } next && ContenderName.MayBeCurator(next))
+            _context.Logger.HandoverMayStall(_queue.Path / next);
+        return true;
     }
 
     public ValueTask DisposeAsync()
@@ -171,11 +181,10 @@ internal sealed class LeaderLatch : ILeaderLatch
             }
         }
 
+        // Full fence: either the disposal sees this term, or this method sees the disposal. A subscriber of Changes must find it too.
+        Interlocked.Exchange(ref _term, term);
         _context.Logger.TermBegan(_queue.Path, ParticipantId, term.FencingToken);
         _changes.Publish(new(LeadershipState.Leading, term));
-
-        // Full fence: either the disposal sees this term, or this method sees the disposal.
-        Interlocked.Exchange(ref _term, term);
         _ = FollowAsync(term, hold);
         if (!_disposedToken.IsCancellationRequested)
             return term;

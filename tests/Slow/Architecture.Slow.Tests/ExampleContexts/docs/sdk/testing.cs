@@ -18,7 +18,7 @@ sealed class WebApplicationFactory<TEntryPoint> : IAsyncDisposable
 
 sealed class Program;
 
-sealed class BatchWorker : ElectedBackgroundService
+sealed class BatchWorker(Action onBatch) : ElectedBackgroundService
 {
-    protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken) => Task.CompletedTask;
+    protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken) => Task.Run(onBatch, stoppingToken);
 }
