@@ -1,3 +1,4 @@
+using System.Net.Mime;
 using Coordination.Client;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
@@ -14,49 +15,73 @@ namespace Coordination.AspNetCore;
 /// </summary>
 internal sealed class CoordinationExceptionHandler : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
 {
-    public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
+    public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken) =>
+        await TryRespondAsync(httpContext, exception, HasErrorPage(httpContext));
+
+    public async Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next)
     {
-        if (ProblemOf(httpContext, exception) is not { } problem)
-            return false;
-
-        await RespondAsync(httpContext, exception, problem);
-        return true;
+        if (!await TryRespondAsync(errorContext.HttpContext, errorContext.Exception, hasPage: true))
+            await next(errorContext);
     }
-
-    public Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next) =>
-        ProblemOf(errorContext.HttpContext, errorContext.Exception) is { } problem
-            ? RespondAsync(errorContext.HttpContext, errorContext.Exception, problem)
-            : next(errorContext);
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(CatchAsync));
 
     private static async Task CatchAsync(HttpContext context, RequestDelegate next)
     {
+        LostHandleScope.Enter();
         try
         {
             await next(context);
         }
-        catch (Exception e) when (ProblemOf(context, e) is { } problem)
+        catch (Exception e) when (ProblemOf(context, FirstFailure(context) ?? e) is not null)
         {
-            await RespondAsync(context, e, problem);
+            await TryRespondAsync(context, FirstFailure(context) ?? e, hasPage: false);
         }
+
+        // The error page does not accept the request's method.
+        if (context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed && FirstFailure(context) is { } failure)
+            await TryRespondAsync(context, failure, hasPage: false);
     }
 
-    /// <summary>Polly's exceptions and cancellations have no response here, because any other dependency can cause them too.</summary>
+    /// <summary>The exception that <c>UseExceptionHandler</c> caught, if any. That middleware throws another one if its page is missing.</summary>
+    private static Exception? FirstFailure(HttpContext context) => context.Features.Get<IExceptionHandlerFeature>()?.Error;
+
+    /// <summary>
+    /// Whether <c>UseExceptionHandler</c> has a page. Its options are not visible here, but it has already set the page's path. Without a
+    /// path, it needs either a delegate or the problem details service.
+    /// </summary>
+    private static bool HasErrorPage(HttpContext context) =>
+        !string.Equals(context.Features.Get<IExceptionHandlerFeature>()?.Path, context.Request.Path.Value, StringComparison.Ordinal)
+        || context.RequestServices.GetService<IProblemDetailsService>() is null;
+
+    /// <summary>Polly's exceptions and other cancellations have no response here, because any other dependency can cause them too.</summary>
     private static LockProblem? ProblemOf(HttpContext context, Exception failure) => failure switch
     {
         _ when !LockProblem.CanReplace(context.Response) => null,
-        LockTimeoutException => LockProblem.Busy,
+        LockTimeoutException => LockProblem.BusyInHandler,
         LockLostException => LockProblem.Lost,
+        OperationCanceledException when LostHandleScope.HasLoss => LockProblem.Lost,
         CoordinationException when LockProblem.IsOutage(failure) || RetryRules.IsTransient(failure) => LockProblem.Interrupted,
         _ => null,
     };
 
-    private static Task RespondAsync(HttpContext context, Exception failure, LockProblem problem)
+    /// <returns>Whether the response is complete. A browser gets only the status and <c>Retry-After</c> if a page writes the body.</returns>
+    private static async Task<bool> TryRespondAsync(HttpContext context, Exception failure, bool hasPage)
     {
+        if (ProblemOf(context, failure) is not { } problem)
+            return false;
+
         // ASP.NET Core does not log a handled exception.
-        if (problem != LockProblem.Busy)
+        if (problem != LockProblem.BusyInHandler)
             context.RequestServices.RecipesLog().RequestInterrupted(failure);
-        return problem.ReplaceAsync(context.Response, "Some or all of the request's work may have been done.");
+        if (hasPage && context.Request.Headers.Accept.ToString().StartsWith(MediaTypeNames.Text.Html, StringComparison.OrdinalIgnoreCase))
+        {
+            context.Response.StatusCode = problem.Status;
+            context.Response.Headers.RetryAfter = problem.RetryAfter;
+            return false;
+        }
+
+        await problem.ReplaceAsync(context.Response, "Some or all of the request's work may have been done.");
+        return true;
     }
 }

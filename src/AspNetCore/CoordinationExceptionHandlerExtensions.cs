@@ -11,7 +11,8 @@ public static class CoordinationExceptionHandlerExtensions
     /// <summary>Answers an unhandled lock timeout with 409, and a lost lock or an outage with 503, as <c>RequireLock</c> does.</summary>
     /// <remarks>
     /// This registers an <see cref="IExceptionHandler"/> for the exceptions of all clients, and also works without <c>UseExceptionHandler</c>.
-    /// The responses say that the request's work may have been done. Other exceptions are not affected.
+    /// The responses say that the request's work may have been done. A cancellation counts as a lost lock if the request disposed a lost
+    /// handle. Other exceptions are not affected. A browser gets the status with the application's error page, if there is one.
     /// </remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>

@@ -8,10 +8,13 @@ namespace Coordination.AspNetCore;
 /// <summary>
 /// A response that <c>RequireLock</c> and the exception handler share. None quotes an exception, because that can list the servers' addresses.
 /// </summary>
-internal sealed record LockProblem(int Status, string Title, string RetryAfter)
+internal sealed record LockProblem(int Status, string Title, string RetryAfter, string? Type = null)
 {
     public static readonly LockProblem Busy = new(StatusCodes.Status409Conflict, "The resource is locked.", "1");
     public static readonly LockProblem Lost = new(StatusCodes.Status503ServiceUnavailable, "The lock was lost.", "5");
+
+    /// <summary>A lock timeout while the handler ran. Its type tells it from <see cref="Busy"/>, which promises that the handler did not run.</summary>
+    public static readonly LockProblem BusyInHandler = Busy with { Type = "urn:coordination:problem:lock-timeout-in-handler" };
 
     /// <summary>An outage before the handler began. Callers can rely on this title to repeat a request.</summary>
     public static readonly LockProblem Unavailable = Lost with { Title = "Locks are unavailable." };
@@ -29,7 +32,7 @@ internal sealed record LockProblem(int Status, string Title, string RetryAfter)
     public ProblemHttpResult Prepare(HttpResponse response, string detail)
     {
         response.Headers.RetryAfter = RetryAfter;
-        return TypedResults.Problem(detail, statusCode: Status, title: Title);
+        return TypedResults.Problem(detail, statusCode: Status, title: Title, type: Type);
     }
 
     public Task ReplaceAsync(HttpResponse response, string detail)

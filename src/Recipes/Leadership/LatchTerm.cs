@@ -86,6 +86,6 @@ internal sealed class LatchTerm : LeaderTerm
         await LeaveContext.Now();
         _longest?.Dispose();
         _onReleaseRequested.Unregister();
-        await _hold.ReleaseAsync();
+        await _hold.DisposeAsync();
     }
 }

@@ -45,19 +45,19 @@ internal abstract class HoldHandle(Hold hold, Type type, TimeSpan? maximumHoldTi
     public void Dispose()
     {
         Volatile.Write(ref _disposed, 1);
-        _ = Hold.ReleaseAsync();
+        _ = Hold.DisposeAsync().AsTask();
     }
 
     public ValueTask DisposeAsync()
     {
         Volatile.Write(ref _disposed, 1);
-        return new(LeaveContext.Now().IsCompleted ? Hold.ReleaseAsync() : ReleaseInBackgroundAsync());
+        return LeaveContext.Now().IsCompleted ? Hold.DisposeAsync() : new(ReleaseInBackgroundAsync());
     }
 
     private async Task ReleaseInBackgroundAsync()
     {
         await LeaveContext.Now();
-        await Hold.ReleaseAsync();
+        await Hold.DisposeAsync();
     }
 }
 

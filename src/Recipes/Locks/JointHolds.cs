@@ -74,7 +74,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
     private Task ReleaseAsync()
     {
         _following.Dispose();
-        return Task.WhenAll(_holds.Select(static hold => hold.ReleaseAsync()));
+        return Task.WhenAll(_holds.Select(static hold => hold.DisposeAsync().AsTask()));
     }
 }
 

@@ -131,11 +131,21 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     /// </returns>
     public Task ReleaseAsync()
     {
+        // A holder that stops promptly gets here before the session's callback does.
+        if (_session.Lost.IsCancellationRequested)
+            Lose(HoldLoss.Session);
         lock (_gate)
             return _release ??= ReleaseOnceAsync();
     }
 
-    public ValueTask DisposeAsync() => new(ReleaseAsync());
+    /// <summary>Releases ownership for a handle that the application disposes, and tells the <see cref="LostHandleScope"/> of a loss.</summary>
+    public ValueTask DisposeAsync()
+    {
+        Task release = ReleaseAsync();
+        if (HandleLostToken.IsCancellationRequested || !IsReleased)
+            LostHandleScope.RecordLoss();
+        return new(release);
+    }
 
     /// <summary>Asks a quorum whether the holder's znode exists. Returns null if the check fails with an error other than NoNode.</summary>
     private async Task<bool?> StillExistsAsync(CancellationToken cancellationToken)
