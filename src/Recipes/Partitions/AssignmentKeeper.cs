@@ -12,9 +12,7 @@ internal sealed record PartitionState(PartitionGroupView View, PartitionSet Set)
 /// Publishes a member's set, and corrects the stored assignment when it is outdated. Every member does this, so a crashed one blocks nothing.
 /// A member whose write is refused makes the group hash.
 /// </summary>
-/// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
-internal sealed class AssignmentKeeper(
-    RecipeContext context, Group group, PartitionMember member, AssignmentReference reference, AssignmentEviction eviction, bool isTemporary)
+internal sealed class AssignmentKeeper(RecipeContext context, Group group, PartitionMember member, AssignmentReference reference, AssignmentEviction eviction)
 {
     public static readonly TimeSpan ProbeInterval = TimeSpan.FromMinutes(1);
 
@@ -22,14 +20,11 @@ internal sealed class AssignmentKeeper(
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
     private readonly AssignmentStore _store = new(context.Client, group, reference);
-    private readonly AssignmentExpiry? _expiry = isTemporary ? new(context, group, eviction, member.Id) : null;
+    private readonly AssignmentExpiry _expiry = new(context, group, eviction, member.Id);
+    private readonly QuotaRules _quota = new(context.Client, group.Path.Parent, eviction);
     private volatile PartitionState? _state;
     private long? _outdatedAt;
     private long? _refusedAt;
-    private long? _unwritable;
-
-    /// <summary>How long to let others write first, because they may remember a later assignment. With a temporary one, they usually do.</summary>
-    private TimeSpan Deference => isTemporary ? TimeSpan.FromSeconds(5) : 5 * Stagger;
 
     public void Update(PartitionState state)
     {
@@ -54,7 +49,7 @@ internal sealed class AssignmentKeeper(
     {
         try
         {
-            TimeSpan? expires = _expiry is null ? null : await _expiry.StepAsync(state.View, stop);
+            TimeSpan? expires = await _expiry.StepAsync(state.View, stop);
             TimeSpan next = await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
             return expires is { } due && (due < next || next == Timeout.InfiniteTimeSpan) ? due : next;
         }
@@ -67,18 +62,18 @@ internal sealed class AssignmentKeeper(
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
         await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, view, stop);
-        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id) && !(isTemporary && view.HasOnly(member.Id));
+        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id) && !view.RunsAlone(member.Id);
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
         _outdatedAt = isOutdated ? _outdatedAt ?? context.Time.GetTimestamp() : null;
-        if (!takesPart && isTemporary)
+        if (!takesPart && view.IsTemporary)
             await reference.RemoveAsync(stop);
         if (!takesPart)
             return Timeout.InfiniteTimeSpan;
 
         TimeSpan wait = _outdatedAt is { } since ? DelayOf(view, set) - context.Time.GetElapsedTime(since) : Timeout.InfiniteTimeSpan;
         bool isDue = isOutdated && wait <= TimeSpan.Zero;
-        if (await _store.RetainAsync(view, !announced.UsesHashing && (isDue || view.IsStored), stop) is { } reason)
+        if (await _store.RetainAsync(view, !announced.UsesHashing && (isDue || view.IsWritten), stop) is { } reason)
             return await OnRefusedAsync(announced, set, reason, stop);
         if (!isDue)
             return wait;
@@ -91,22 +86,8 @@ internal sealed class AssignmentKeeper(
     private async Task<TimeSpan> OnRefusedAsync(PartitionGroupView view, PartitionSet set, string refusal, CancellationToken stop)
     {
         _outdatedAt = null;
-
-        // Hashing would release locks that the quota may not admit again. A remembered assignment survives a leave without a write.
-        bool canRemember = refusal == AssignmentStore.QuotaRefusal && view.HasOnlyLeaves;
-        if (canRemember && (await eviction.EvictAsync(view.Version, stop) || view.IsRemembered))
-        {
-            _unwritable = view.Written;
+        if (refusal == QuotaRules.Refusal && await _quota.TryRememberAsync(view, set, stop))
             return BackgroundLoop.RetryDelay;
-        }
-
-        // Above the limit, no partition could move. The space of the client's assignments may be enough to get under it.
-        if (refusal == AssignmentStore.QuotaRefusal && await _store.IsAboveByteQuotaAsync(set, stop))
-        {
-            var full = new CoordinationException(ErrorCode.QuotaExceeded, "A byte quota is exceeded. Delete data, or raise the quota.", _store.Path);
-            ClientState.Of(context.Client).WriteFailed(full);
-            throw full;
-        }
 
         context.Logger.AssignmentRefused(_store.Path, refusal);
         _refusedAt = context.Time.GetTimestamp();
@@ -118,13 +99,13 @@ internal sealed class AssignmentKeeper(
     {
         // The space that a leave has freed in a full quota is for the locks first.
         bool isCovered = view.Assignment!.Covers(set.Digest);
-        bool isQuotaFull = view.IsRemembered && (!isTemporary || _unwritable == view.Written);
-        if (isCovered && isQuotaFull && view.HasOnlyLeaves)
+        if (isCovered && _quota.HasEvicted(view) && view.HasOnlyLeaves)
             return ProbeInterval;
 
-        bool mayBeBehind = view.HasMissedWrite || view is { IsStored: false, Assignment.Shares: [] };
+        // Others may remember a later assignment, so they write first. With a temporary one, they usually do.
+        bool mayBeBehind = view.HasMissedWrite || view is { IsWritten: false, Assignment.Shares: [] };
         if (mayBeBehind && view.Oldest != member.Id)
-            return Deference;
+            return view.IsTemporary ? TimeSpan.FromSeconds(5) : 5 * Stagger;
 
         // A member whose set is missing cannot rely on another.
         return isCovered ? Stagger * BitOperations.Log2((uint)view.Members.Keys.Count(id => string.CompareOrdinal(id, member.Id) <= 0)) : TimeSpan.Zero;

@@ -7,8 +7,6 @@ namespace Coordination.Recipes;
 /// <summary>Writes a partitioner's assignment, and tells a refusal from a failure that a retry can overcome.</summary>
 internal sealed class AssignmentStore(ICoordinationClient client, Group group, AssignmentReference reference)
 {
-    public const string QuotaRefusal = "it would exceed a quota. Delete data, or raise the quota";
-
     private const string EphemeralRefusal =
         "the session may have no more ephemeral znodes. Add instances, or raise coordination.maxEphemeralBytesPerSession";
 
@@ -16,7 +14,6 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     private const int LostRepliesAsEvidence = 3;
     private const int SmallestLimit = 1024;
     private const int ReplyOverhead = 128;
-    private const int SampledLocks = 32;
 
     private ReadOnlyMemory<byte> _latest;
     private (int Version, int Count) _lostReplies;
@@ -84,22 +81,6 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         }
     }
 
-    /// <summary>Whether a released lock would not be admitted again. The servers then refuse even a write that empties a holder's znode.</summary>
-    public async Task<bool> IsAboveByteQuotaAsync(PartitionSet set, CancellationToken cancellationToken)
-    {
-        foreach (string name in set.Keys.Take(SampledLocks).Select(set.NameOf))
-        {
-            ZnodePath guard = LockName.ToPath(group.Path.Parent / Partitioner.LocksName, name);
-            if (await client.NamesAsync(guard, cancellationToken) is [var holder, ..])
-            {
-                IZnodeTransaction probe = client.BeginTransaction().Set(guard / holder, default).Check(guard, int.MaxValue);
-                return (await probe.CommitAsync(cancellationToken)).Error == ErrorCode.QuotaExceeded;
-            }
-        }
-
-        return false;
-    }
-
     /// <summary>Tries once to free the assignment's bytes.</summary>
     public async Task ClearAsync(PartitionGroupView view, CancellationToken cancellationToken) =>
         await client.BeginTransaction().Set(Path, default, view.Version).CommitAsync(cancellationToken);
@@ -112,7 +93,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         OutcomeUnknownException when BreaksConnection =>
             Invariant($"the server closes the connection on its {_latest.Length} bytes. Raise jute.maxbuffer, and restart this instance"),
         { Code: ErrorCode.NoAuth } => $"access is denied. Grant permission to create that znode and its children, and to write it and {group.Path}",
-        { Code: ErrorCode.QuotaExceeded } => QuotaRefusal,
+        { Code: ErrorCode.QuotaExceeded } => QuotaRules.Refusal,
         { Code: ErrorCode.NoChildrenForEphemerals } => "an ephemeral znode is in the way. Give that znode another name",
         { Code: ErrorCode.NotReadOnly } => "the servers' memory is full. Delete data, or give them more memory",
         { Code: ErrorCode.BadArguments } =>

@@ -26,14 +26,23 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     /// <summary>The parent of the members. Each write of the assignment rewrites it, which proves that write after a deletion.</summary>
     public Znode? Directory { get; init; }
 
-    /// <summary>Whether the znode exists and has been written.</summary>
-    public bool IsStored => Version != 0;
+    /// <summary>Whether this member needs the assignment's znode only to pass it to other members.</summary>
+    public bool IsTemporary { get; init; }
 
-    /// <summary>Whether the assignment has been deleted, and is still in effect.</summary>
-    public bool IsRemembered => !IsStored && Assignment is { Shares.Length: > 0 };
+    /// <summary>Whether the znode exists and has been written.</summary>
+    public bool IsWritten => Version != 0;
+
+    public AssignmentState State => this switch
+    {
+        { UsesHashing: true } => AssignmentState.Hashed,
+        { Assignment: null or { Shares: [] } } => AssignmentState.Missing,
+        { IsWritten: false } => AssignmentState.Remembered,
+        { IsTemporary: true } => AssignmentState.Temporary,
+        _ => AssignmentState.Stored,
+    };
 
     /// <summary>Whether other members may remember a later assignment.</summary>
-    public bool HasMissedWrite => IsRemembered && Directory?.Stat.Mzxid > Written;
+    public bool HasMissedWrite => State == AssignmentState.Remembered && Directory?.Stat.Mzxid > Written;
 
     /// <summary>Whether members have only left since the assignment was written, so that the others can keep their shares.</summary>
     public bool HasOnlyLeaves => Assignment is { Shares.Length: > 0 }
@@ -49,8 +58,8 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     public bool HasUnequalSets => Members.Values
         .Where(static digest => digest != PartitionMember.Unknown).DistinctBy(PartitionMember.AsHashing, StringComparer.Ordinal).Skip(1).Any();
 
-    /// <summary>Whether the group has no other member, and does not hash.</summary>
-    public bool HasOnly(string member) => Members.Count == 1 && Members.ContainsKey(member) && !UsesHashing;
+    /// <summary>Whether a member needs no assignment, because a temporary one would have no other reader.</summary>
+    public bool RunsAlone(string member) => IsTemporary && Members.Count == 1 && Members.ContainsKey(member) && !UsesHashing;
 
     /// <summary>Watches the members and the assignment until the client is disposed, and then fails.</summary>
     public static IObservable<PartitionGroupView> Observe(RecipeContext context, Group group, Action<Exception> interrupted)
@@ -68,7 +77,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     /// <summary>Keeps a deleted assignment in effect. It is stored again only when the members change, so that it uses no quota meanwhile.</summary>
     public PartitionGroupView After(PartitionGroupView previous)
     {
-        bool isDeleted = !IsStored && Assignment is { Shares: [] } && previous.Assignment is { Shares.Length: > 0 };
+        bool isDeleted = !IsWritten && Assignment is { Shares: [] } && previous.Assignment is { Shares.Length: > 0 };
         return isDeleted && !UsesHashing ? this with { Assignment = previous.Assignment, Written = previous.Written } : this;
     }
 
@@ -81,7 +90,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         PartitionAssignment next = UsesHashing ? PartitionAssignment.None : PartitionAssignor.Next(Assignment, Members, own);
 
         // A new member needs the assignment even if it gets no partition.
-        bool isUnknownToSome = HasMissedWrite || (IsRemembered && Announced > Written);
+        bool isUnknownToSome = HasMissedWrite || (State == AssignmentState.Remembered && Announced > Written);
         return next.IsSameAs(Assignment) && !isUnknownToSome ? null : next;
     }
 

@@ -21,9 +21,9 @@ internal sealed class PartitionMembership : IAsyncDisposable
         var eviction = new AssignmentEviction(context, assignment, identity);
         _context = context;
         _member = new(context, group, first.Digest, attempted);
-        _ownership = new(_member.Id, isTemporary);
+        _ownership = new(_member.Id);
         _reference = new(context.Client, assignment, _member.Id, identity, isTemporary);
-        _keeper = new(context, group, _member, _reference, eviction, isTemporary);
+        _keeper = new(context, group, _member, _reference, eviction);
         _keeping = Task.WhenAll(_keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));
     }
 

@@ -4,8 +4,7 @@ namespace Coordination.Recipes;
 
 /// <summary>Decides which partitions one member runs. It runs only what it lists.</summary>
 /// <param name="self">The ID of the member.</param>
-/// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
-internal sealed class PartitionOwnership(string self, bool isTemporary = false)
+internal sealed class PartitionOwnership(string self)
 {
     private string[] _owned = [];
     private Ranking? _ranking;
@@ -17,19 +16,21 @@ internal sealed class PartitionOwnership(string self, bool isTemporary = false)
         return _owned.Select(set.NameOf).ToHashSet(StringComparer.Ordinal);
     }
 
-    private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set)
+    private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set) => view.State switch
     {
-        if (isTemporary && view.HasOnly(self))
-            return set.Keys;
+        _ when view.RunsAlone(self) => set.Keys,
+        AssignmentState.Stored or AssignmentState.Temporary => view.Assignment!.PartitionsOf(self),
+        AssignmentState.Hashed => Hashed(view, set),
 
-        // After a leave, every member computes the same next assignment. Any other change waits for a write.
-        if (view.IsRemembered)
-            return view.HasOnlyLeaves ? PartitionAssignor.Next(view.Assignment!, view.Members, set).PartitionsOf(self) : _owned;
+        // After a leave, every member computes the same next assignment.
+        AssignmentState.Remembered when view.HasOnlyLeaves => PartitionAssignor.Next(view.Assignment!, view.Members, set).PartitionsOf(self),
 
-        // A group that stops hashing continues its work until the first assignment is stored.
-        if (!view.UsesHashing)
-            return view.Assignment is { Shares.Length: > 0 } assignment ? assignment.PartitionsOf(self) : _owned;
+        // The work continues until the next assignment is stored.
+        _ => _owned,
+    };
 
+    private IEnumerable<string> Hashed(PartitionGroupView view, PartitionSet set)
+    {
         if (!view.Members.ContainsKey(self))
             return [];
 

@@ -78,5 +78,5 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
 
     private IObservable<PartitionState> States(Action<Exception?> attempted) => PartitionGroupView.Observe(context, _group, attempted)
         .Do(_ => attempted(null))
-        .CombineLatest(new PartitionSource(context, path, source).Sets, static (view, set) => new PartitionState(view, set));
+        .CombineLatest(new PartitionSource(context, path, source).Sets, (view, set) => new PartitionState(view with { IsTemporary = _hasTemporaryAssignment }, set));
 }

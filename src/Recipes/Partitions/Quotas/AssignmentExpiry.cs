@@ -16,7 +16,7 @@ internal sealed class AssignmentExpiry(RecipeContext context, Group group, Assig
     /// <summary>Returns the time until the next step is due, or null if there is nothing to delete.</summary>
     public async Task<TimeSpan?> StepAsync(PartitionGroupView view, CancellationToken stop)
     {
-        if (!view.IsStored || view.Oldest != self || view.Assignment is null || !view.Members.Values.All(view.Assignment.Covers))
+        if (view is not { IsTemporary: true, IsWritten: true, Assignment: { } assignment } || view.Oldest != self || !view.Members.Values.All(assignment.Covers))
             return null;
         if (_written != view.Written)
             (_written, _seenAt) = (view.Written, context.Time.GetTimestamp());
