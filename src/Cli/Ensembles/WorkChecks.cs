@@ -26,7 +26,8 @@ internal static class WorkChecks
         foreach (ZnodePath path in map.Partitioners)
         {
             RecipeReport report = await RecipeInspector.ScanAsync(client, path, new() { IncludeServices = false, IncludeWork = true }, cancellationToken);
-            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path).Select(WorkFindings.Stuck).OfType<Finding>().Select(ForDoctor));
+            findings.AddRange(report.Work.Partitioners.Where(one => one.Path == path)
+                .SelectMany(static one => (Finding?[])[WorkFindings.CrashLoop(one), WorkFindings.Stuck(one)]).OfType<Finding>().Select(ForDoctor));
         }
 
         return findings;

@@ -31,8 +31,13 @@ internal sealed class PartitionsCommand : ScanCommand
     private static IEnumerable<string> Lines(PartitionerDescription partitioner, bool showsAll)
     {
         yield return $"{partitioner.Path}: {WorkFindings.Summary(partitioner)}";
+        if (partitioner.CrashLoopSince is not null)
+            yield return $"  {WorkFindings.Looping}";
         foreach (PartitionerInstance instance in partitioner.Instances)
-            yield return Invariant($"  instance {instance.Identity}: {Formats.Count(instance.Partitions, "partition")}, {instance.Failing:N0} failing");
+        {
+            string standby = WorkFindings.Standby(instance) is { } reason ? $"; {reason}" : "";
+            yield return Invariant($"  instance {instance.Identity}: {Formats.Count(instance.Partitions, "partition")}, {instance.Failing:N0} failing{standby}");
+        }
 
         foreach (PartitionDescription partition in partitioner.Partitions
             .Where(one => showsAll || one.State >= PartitionStatus.Unowned).OrderByDescending(static one => one.State))
@@ -58,7 +63,15 @@ internal sealed class PartitionsCommand : ScanCommand
         partitioner.Path,
         Failing = partitioner.Instances.Sum(static instance => (long)instance.Failing),
         Unowned = partitioner.IsComplete ? partitioner.Partitions.Count(static one => one.State == PartitionStatus.Unowned) : (int?)null,
-        Instances = partitioner.Instances.Select(static one => new { one.Identity, Session = Formats.Hex(one.SessionId), one.Partitions, one.Failing }),
+        CrashLoopSince = partitioner.CrashLoopSince is { } loop ? Formats.Time(loop) : null,
+        Instances = partitioner.Instances.Select(static one => new
+        {
+            one.Identity,
+            Session = Formats.Hex(one.SessionId),
+            one.Partitions,
+            one.Failing,
+            one.Standby,
+        }),
         Partitions = partitioner.Partitions.Select(static one => new
         {
             one.Name,

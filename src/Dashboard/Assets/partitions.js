@@ -24,6 +24,7 @@ function card(item, isOpen) {
     const more = item.partitions.total - item.partitions.items.length;
     return h('section', { class: 'card', key: item.path },
         h('header', null, h('h2', null, h('a', { href }, text(item.path))), muted(item.summary)),
+        item.warning && note('warn', item.warning),
         item.note && note('info', item.note),
         item.instances.length > 0 && instances(item.instances),
         item.partitions.total > 0 && rows(item.partitions.items),
@@ -32,7 +33,11 @@ function card(item, isOpen) {
 
 const instances = items => table('Instances', [['Instance'], ['Partitions', 'number w15'], ['Failing', 'number w12']], items.map(instance => ({
     key: instance.session,
-    cells: [processLabel(instance), number(instance.partitions), instance.failing > 0 ? badge(number(instance.failing), 'bad') : '0'],
+    cells: [
+        [processLabel(instance), instance.standby && muted(` ${instance.standby}`)],
+        number(instance.partitions),
+        instance.failing > 0 ? badge(number(instance.failing), 'bad') : '0',
+    ],
 })));
 
 function detail({ state, next, exception }) {

@@ -73,7 +73,7 @@ internal sealed class HealthChecks(
         Finding[] waits = [.. partitioners.Select(WorkFindings.Stuck).OfType<Finding>()];
         return new(
             scan.IsComplete ? WorkFindings.Summary(partitioners) : "",
-            [.. WorkFindings.Failing(failures.Where(static report => !report.IsElection))],
+            [.. WorkFindings.Failing(failures.Where(static report => !report.IsElection)), .. partitioners.Select(WorkFindings.CrashLoop).OfType<Finding>()],
             scan.IsComplete,
             Gaps(scan))
         {

@@ -34,12 +34,14 @@ internal sealed class PartitionViews(RecipeScans scans)
             ["path"] = partitioner.Path.Value,
             ["summary"] = WorkFindings.Summary(partitioner),
             ["note"] = partitioner.IsComplete ? null : WorkFindings.Incomplete,
+            ["warning"] = WorkFindings.CrashLoop(partitioner)?.Message,
             ["instances"] = ViewJson.List(partitioner.Instances.Select(static instance => new JsonObject
             {
                 ["identity"] = ViewJson.Clip(instance.Identity),
                 ["session"] = ViewJson.Hex(instance.SessionId),
                 ["partitions"] = instance.Partitions,
                 ["failing"] = instance.Failing,
+                ["standby"] = WorkFindings.Standby(instance),
             })),
             ["partitions"] = page.ToJson(static partition => new JsonObject
             {

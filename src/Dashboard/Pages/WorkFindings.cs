@@ -9,6 +9,8 @@ internal static class WorkFindings
     public const string Incomplete =
         "Whether a partition has no owner is unknown, because the group stores no list. That is normal for CreatePartitioner with a fixed list.";
 
+    public const string Looping = "Instances keep leaving soon after their start, so new ones stand by at first. Look for an instance that keeps crashing.";
+
     private const int MaxNamed = 3;
 
     /// <summary>Returns one finding for each election or partitioner, however many instances report it.</summary>
@@ -16,7 +18,8 @@ internal static class WorkFindings
         from report in reports
         group report by (report.Path, report.IsElection) into recipe
         let failures = recipe.SelectMany(static one => one.Failures)
-        let subject = recipe.Key.IsElection ? "The elected service is" : Count(recipe.Sum(static one => (long)one.Count), "partition")
+        let partitions = recipe.Sum(static one => one.IsWholeInstance ? 0L : one.Count)
+        let subject = recipe.Key.IsElection ? "The elected service is" : partitions == 0 ? "All work is" : Count(partitions, "partition")
         let instances = Some(recipe.Select(static one => one.Instance))
         let types = Some(failures.Select(static failure => failure.ExceptionType))
         select new Finding(Severity.Error, recipe.Key.IsElection ? "elections" : "partitions", $"{subject} failing on {instances} with {types}.", "")
@@ -25,6 +28,16 @@ internal static class WorkFindings
             Path = recipe.Key.Path.Value,
             Since = failures.Min(static failure => failure.Since),
         };
+
+    public static Finding? CrashLoop(PartitionerDescription partitioner) => partitioner.CrashLoopSince is not { } since ? null
+        : new(Severity.Warning, "partitions", Looping, "") { Subject = partitioner.Path.Value, Path = partitioner.Path.Value, Since = since };
+
+    public static string? Standby(PartitionerInstance instance) => instance.Standby switch
+    {
+        StandbyReason.CrashLoop => "stands by, because it has just started while instances keep crashing",
+        StandbyReason.Failing => "stands by, because all its partitions failed",
+        _ => null,
+    };
 
     /// <summary>Describes long waits. They are only a note, because healthy work can take minutes to finish its batch in a rebalance.</summary>
     public static Finding? Stuck(PartitionerDescription partitioner)

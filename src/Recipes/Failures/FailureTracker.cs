@@ -14,7 +14,7 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     /// <summary>The name of an elected service's only work. No partition can have it.</summary>
     public const string Term = "";
 
-    /// <summary>The name under which a partitioner reports that it cannot join its group.</summary>
+    /// <summary>The name under which a partitioner reports that it cannot join its group, or stands by after failures.</summary>
     public const string AllPartitions = "(all partitions)";
 
     /// <summary>How long a run must last to end a streak.</summary>
@@ -23,6 +23,9 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Streak> _streaks = new(StringComparer.Ordinal);
     private FailureReporter? _reporter;
+
+    /// <summary>Occurs after each failure of work that keeps failing. A handler runs under the lock of this tracker.</summary>
+    public event Action? Failed;
 
     /// <summary>Runs the work once, and records how it ends. Its exception is passed on.</summary>
     public async Task RunAsync(string name, Func<Task> work, CancellationToken lost, CancellationToken endRequested)
@@ -69,6 +72,28 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
         void Restart(bool hasLeader) => timer.Change(hasLeader ? Recovery : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>Returns the latest failure and its timestamp if all this work keeps failing. The servers' refusals do not count.</summary>
+    public (FailureEntry Entry, long At)? LatestIfAllFail(IEnumerable<string> names)
+    {
+        Streak? latest = null;
+        lock (_gate)
+        {
+            foreach (string name in names)
+            {
+                if (_streaks.GetValueOrDefault(name) is not { Reported: not null, HasOnlyRefusals: false } streak)
+                    return null;
+                if (latest is null || streak.FailedAt > latest.FailedAt)
+                    latest = streak;
+            }
+        }
+
+        return latest is null ? null : (latest.Latest, latest.FailedAt);
+    }
+
+    /// <summary>Reports a failure for the partitions that this instance has given up, or withdraws that report.</summary>
+    public void ReportAllPartitions(FailureEntry? cause) =>
+        Update(AllPartitions, _ => cause is null ? null : new(Threshold, cause with { Name = AllPartitions }, context.Time.GetTimestamp()));
+
     public void Forget(string name) => Update(name, static _ => null);
 
     /// <summary>Returns the work that keeps failing, oldest first, or null if there is none.</summary>
@@ -94,7 +119,8 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
 
     private Streak Extend(Streak? streak, string name, Exception failure) => new(
         Math.Min(Threshold, (streak?.Length ?? 0) + 1),
-        new(name, failure.GetType().ToString(), streak?.Latest.Since ?? context.Time.GetUtcNow()));
+        new(name, failure.GetType().ToString(), streak?.Latest.Since ?? context.Time.GetUtcNow()),
+        context.Time.GetTimestamp());
 
     /// <summary>Returns null without a streak. A timer that fires late leaves a newer failure alone.</summary>
     private ITimer? CreateRecoveryTimer(string name, TimeSpan dueTime)
@@ -114,6 +140,8 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
             Streak? after = change(before);
             if (after is not null)
                 _streaks.Add(name, after);
+            if (after?.Reported is not null && !ReferenceEquals(before, after))
+                Failed?.Invoke();
             if (before?.Reported == after?.Reported)
                 return;
 
@@ -124,7 +152,7 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
         }
     }
 
-    private sealed record Streak(int Length, FailureEntry Latest, bool HasOnlyRefusals = false)
+    private sealed record Streak(int Length, FailureEntry Latest, long FailedAt, bool HasOnlyRefusals = false)
     {
         public FailureEntry? Reported => Length >= Threshold ? Latest : null;
     }

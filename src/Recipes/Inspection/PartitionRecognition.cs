@@ -65,16 +65,31 @@ internal sealed class PartitionRecognition(ZnodePath path)
         string[] digests = [.. _members.Values.Select(PartitionMember.DigestOf).Distinct(StringComparer.Ordinal)];
         Dictionary<string, Instance?> owners = Owners(usesAssignment: !Array.Exists(digests, PartitionMember.IsHashing));
         Dictionary<long, int> counts = owners.Values.OfType<Instance>().CountBy(static owner => owner.Session).ToDictionary();
+        ILookup<long, StandbyReason?> standby = _members.Values.ToLookup(static member => member.Stat.EphemeralOwner, StandbyOf);
         IEnumerable<PartitionerInstance> instances =
             from instance in owners.Values.OfType<Instance>().Concat(_members.Values.Select(InstanceOf)).DistinctBy(static one => one.Session)
-            let failing = _reports.GetValueOrDefault(instance.Session)?.Count ?? 0
-            select new PartitionerInstance(instance.Identity, instance.Session, Math.Max(failing, counts.GetValueOrDefault(instance.Session)), failing);
+            let failing = _reports.GetValueOrDefault(instance.Session) is { IsWholeInstance: false } report ? report.Count : 0
+            select new PartitionerInstance(instance.Identity, instance.Session, Math.Max(failing, counts.GetValueOrDefault(instance.Session)), failing)
+            {
+                Standby = standby[instance.Session].FirstOrDefault(),
+            };
         return new(
             path,
             [.. instances.OrderBy(static instance => instance.Identity, StringComparer.Ordinal)],
             [.. owners.OrderBy(static owner => owner.Key, StringComparer.Ordinal).Select(owner => Describe(owner.Key, owner.Value))],
-            IsComplete: Array.TrueForAll(digests, _assignment.Covers));
+            IsComplete: Array.TrueForAll(digests, _assignment.Covers))
+        {
+            CrashLoopSince = _members.Values.Where(static member => MemberNotes.Of(member).SeesCrashLoop)
+                .Min(static member => (DateTimeOffset?)DateTimeOffset.FromUnixTimeMilliseconds(member.Stat.Mtime)),
+        };
     }
+
+    private static StandbyReason? StandbyOf(Znode member) => MemberNotes.Of(member) switch
+    {
+        { StandsBy: false } => null,
+        { IsFailing: true } => StandbyReason.Failing,
+        _ => StandbyReason.CrashLoop,
+    };
 
     /// <summary>A lock overrides the assignment. A report can be a moment behind, so it names an owner only if there is no assignment.</summary>
     private Dictionary<string, Instance?> Owners(bool usesAssignment)

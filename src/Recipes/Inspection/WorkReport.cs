@@ -17,6 +17,9 @@ public sealed record FailureReport(ZnodePath Path, string Instance, long Session
 {
     /// <summary>Gets a value that indicates whether the report is about an elected service.</summary>
     public bool IsElection => Failures is [{ Partition: null }];
+
+    /// <summary>Gets a value that indicates whether the instance runs no partitions, because it cannot join its group or stands by after failures.</summary>
+    public bool IsWholeInstance => Failures is [{ Partition: FailureTracker.AllPartitions }];
 }
 
 /// <summary>Describes work that has thrown several times in a row.</summary>
@@ -33,14 +36,32 @@ public sealed record WorkFailure(string? Partition, string ExceptionType, DateTi
 /// Whether all partitions are known. While the group stores no assignment, only those with a lock or a reported failure are.
 /// </param>
 public sealed record PartitionerDescription(
-    ZnodePath Path, IReadOnlyList<PartitionerInstance> Instances, IReadOnlyList<PartitionDescription> Partitions, bool IsComplete);
+    ZnodePath Path, IReadOnlyList<PartitionerInstance> Instances, IReadOnlyList<PartitionDescription> Partitions, bool IsComplete)
+{
+    /// <summary>Gets the time since which the members report that instances keep crashing, or <see langword="null"/> if they do not.</summary>
+    public DateTimeOffset? CrashLoopSince { get; init; }
+}
 
 /// <summary>Describes a member of a partitioner's group.</summary>
 /// <param name="Identity">The identity of the instance, by default its host name and process ID. If that is not stored, it names the session.</param>
 /// <param name="SessionId">The ID of its session.</param>
 /// <param name="Partitions">The number of partitions that it owns.</param>
 /// <param name="Failing">The number of those that keep failing.</param>
-public sealed record PartitionerInstance(string Identity, long SessionId, int Partitions, int Failing);
+public sealed record PartitionerInstance(string Identity, long SessionId, int Partitions, int Failing)
+{
+    /// <summary>Gets the reason why the instance leaves its partitions to the others, or <see langword="null"/> if it does not.</summary>
+    public StandbyReason? Standby { get; init; }
+}
+
+/// <summary>Specifies why an instance of a partitioner stands by.</summary>
+public enum StandbyReason
+{
+    /// <summary>The instance has just started, while instances keep crashing.</summary>
+    CrashLoop,
+
+    /// <summary>All partitions of the instance kept failing.</summary>
+    Failing,
+}
 
 /// <summary>Describes a partition.</summary>
 /// <param name="Name">The name of the partition.</param>

@@ -22,13 +22,15 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     private readonly AssignmentStore _store = new(context.Client, group, reference);
     private readonly AssignmentExpiry _expiry = new(context, group, eviction, member.Id);
     private readonly QuotaRules _quota = new(context.Client, group.Path.Parent, eviction);
-    private volatile PartitionState? _state;
+    private readonly NoteAllowance _allowance = new(context, group);
+    private readonly Settling _settling = new(context);
+    private volatile Goal? _goal;
     private long? _outdatedAt;
     private long? _refusedAt;
 
-    public void Update(PartitionState state)
+    public void Update(PartitionState state, Announcement announcement)
     {
-        _state = state;
+        _goal = new(state, announcement);
         Wake();
     }
 
@@ -39,19 +41,21 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         using BackgroundLoop loop = context.Loop($"Assigning the partitions of {group.Path.Parent}");
         using ITimer timer = context.Time.CreateTimer(_ => Wake(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         await foreach (bool _ in _wake.Reader.ReadAllAsync(stop))
-            timer.Change(await loop.RetryAsync(() => StepAsync(_state!, stop), stop), Timeout.InfiniteTimeSpan);
+            timer.Change(await loop.RetryAsync(() => StepAsync(_goal!, stop), stop), Timeout.InfiniteTimeSpan);
     }
+
+    private static TimeSpan Sooner(TimeSpan next, TimeSpan? other) =>
+        other is { } due && (due < next || next == Timeout.InfiniteTimeSpan) ? due : next;
 
     private void Wake() => _wake.Writer.TryWrite(true);
 
     /// <summary>Returns the time after which the next step is due even if nothing changes.</summary>
-    private async Task<TimeSpan> StepAsync(PartitionState state, CancellationToken stop)
+    private async Task<TimeSpan> StepAsync(Goal goal, CancellationToken stop)
     {
         try
         {
-            TimeSpan? expires = await _expiry.StepAsync(state.View, stop);
-            TimeSpan next = await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, state, stop) : AssignAsync(state.View, state.Set, stop));
-            return expires is { } due && (due < next || next == Timeout.InfiniteTimeSpan) ? due : next;
+            TimeSpan? expires = await _expiry.StepAsync(goal.State.View, stop);
+            return Sooner(await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, goal.State, stop) : AnnounceAsync(goal, stop)), expires);
         }
         catch (Exception e) when (RetryRules.IsTransient(e))
         {
@@ -59,9 +63,21 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         }
     }
 
+    private async Task<TimeSpan> AnnounceAsync(Goal goal, CancellationToken stop)
+    {
+        PartitionGroupView view = goal.State.View;
+        bool isAllowed = await _allowance.AllowsAsync(goal.Announcement.Notes, stop);
+        (PartitionSet set, MemberNotes notes) = isAllowed ? goal.Announcement : new(goal.State.Set);
+        await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, notes, view, stop);
+
+        TimeSpan? settles = _quota.HasEvicted(view) ? null : _settling.Remaining(view, set);
+        bool isSettled = settles <= TimeSpan.Zero;
+        TimeSpan next = Sooner(await AssignAsync(view with { IsSettled = isSettled }, set, stop), isSettled ? null : settles);
+        return Sooner(next, isAllowed ? null : ProbeInterval);
+    }
+
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
-        await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, view, stop);
         bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id) && !view.RunsAlone(member.Id);
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
@@ -113,7 +129,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
     private async Task<TimeSpan> HashAsync(long refusedAt, PartitionState state, CancellationToken stop)
     {
-        await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), state.View, stop);
+        await member.AnnounceAsync(PartitionMember.AsHashing(state.Set.Digest), notes: default, state.View, stop);
         if (state.View.UsesHashing && state.View.Assignment is { Shares.Length: > 0 })
             await _store.ClearAsync(state.View, stop);
         await reference.RemoveAsync(stop);
@@ -129,4 +145,6 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
             _refusedAt = null;
         return TimeSpan.Zero;
     }
+
+    private sealed record Goal(PartitionState State, Announcement Announcement);
 }

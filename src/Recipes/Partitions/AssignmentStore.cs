@@ -45,7 +45,8 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
         try
         {
             // The view can have an assignment that is newer than its members, and correcting that one would undo a join.
-            view = view with { Members = await ReadMembersAsync(cancellationToken) };
+            ImmutableDictionary<string, string> members = await ReadMembersAsync(cancellationToken);
+            view = view with { Members = members, IsSettled = view.IsSettled && members.Keys.All(view.Members.ContainsKey) };
             if (view.Correction(own) is { } next)
                 await WriteAsync(view, next.ToBytes(), cancellationToken);
             return null;

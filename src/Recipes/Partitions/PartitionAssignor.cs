@@ -9,7 +9,9 @@ internal static class PartitionAssignor
 {
     /// <param name="members">The digest of each member's set, by member ID.</param>
     /// <param name="own">The caller's set, which is the only one that it can add to the assignment.</param>
-    public static PartitionAssignment Next(PartitionAssignment previous, IReadOnlyDictionary<string, string> members, PartitionSet own)
+    /// <param name="isSettled">Whether the IDs alone decide which members get a partition, if there are too few for all.</param>
+    public static PartitionAssignment Next(
+        PartitionAssignment previous, IReadOnlyDictionary<string, string> members, PartitionSet own, bool isSettled = false)
     {
         HashSet<string> listed = members.Values.ToHashSet(StringComparer.Ordinal);
         PartitionAssignment known = listed.Contains(own.Digest) && !previous.Covers(own.Digest) ? Add(own, previous) : previous;
@@ -21,6 +23,8 @@ internal static class PartitionAssignor
         // A member that has yet to add its new set keeps its partitions, and gets no others.
         bool IsFrozen(PartitionShare share) => members.TryGetValue(share.Owner, out string? digest) && uncovered.Contains(digest);
 
+        // With several pools, the same member would win all of them.
+        bool picksById = isSettled && listed.Count(digest => digest != PartitionSet.Empty.Digest) == 1;
         List<PartitionShare> next = [];
         foreach (IGrouping<string, PartitionShare> pool in known.Shares
             .Select(share => share with { Sets = [.. share.Sets.Where(listed.Contains)] })
@@ -28,7 +32,7 @@ internal static class PartitionAssignor
         {
             string[] sets = pool.First().Sets;
             string[] candidates = [.. members.Keys.Where(id => sets.Contains(members[id], StringComparer.Ordinal))];
-            IEnumerable<PartitionShare> balanced = Balance([.. pool.Where(share => !IsFrozen(share))], sets, candidates, loads);
+            IEnumerable<PartitionShare> balanced = Balance([.. pool.Where(share => !IsFrozen(share))], sets, candidates, loads, picksById);
             next.AddRange(balanced.Concat(pool.Where(IsFrozen)).OrderBy(static share => share.Owner, StringComparer.Ordinal));
         }
 
@@ -44,7 +48,8 @@ internal static class PartitionAssignor
     }
 
     /// <summary>Gives the candidates counts that differ by at most one, with the fewest moves.</summary>
-    private static IEnumerable<PartitionShare> Balance(PartitionShare[] pool, string[] sets, string[] candidates, Dictionary<string, int> loads)
+    private static IEnumerable<PartitionShare> Balance(
+        PartitionShare[] pool, string[] sets, string[] candidates, Dictionary<string, int> loads, bool picksById)
     {
         // An owner gives up its last partitions first. After two pools have merged, those are the ones that were just added.
         Dictionary<string, string[]> held = pool.OrderByDescending(static share => share.Partitions.Length)
@@ -53,9 +58,9 @@ internal static class PartitionAssignor
         int total = pool.Sum(static share => share.Partitions.Length);
 
         // The larger quotas go to the members that already hold the most.
+        bool ignoresHistory = picksById && total < candidates.Length;
         Dictionary<string, int> quotas = candidates
-            .OrderByDescending(id => held.GetValueOrDefault(id, []).Length)
-            .ThenBy(id => loads.GetValueOrDefault(id))
+            .OrderBy(id => ignoresHistory ? default : (-held.GetValueOrDefault(id, []).Length, loads.GetValueOrDefault(id)))
             .ThenBy(static id => id, StringComparer.Ordinal)
             .Select((id, rank) => (id, (total + candidates.Length - 1 - rank) / candidates.Length))
             .ToDictionary(StringComparer.Ordinal);

@@ -14,6 +14,12 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
 {
     public const string GroupName = "members";
 
+    /// <summary>The notes of the members that have any, by member ID.</summary>
+    public ImmutableDictionary<string, MemberNotes> Notes { get; init; } = [];
+
+    /// <summary>Whether the members have been the same for long enough. See <see cref="Settling"/>.</summary>
+    public bool IsSettled { get; init; }
+
     /// <summary>The ID of the member that joined first.</summary>
     public string? Oldest { get; init; }
 
@@ -87,7 +93,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         if (Assignment is null)
             return null;
 
-        PartitionAssignment next = UsesHashing ? PartitionAssignment.None : PartitionAssignor.Next(Assignment, Members, own);
+        PartitionAssignment next = UsesHashing ? PartitionAssignment.None : PartitionAssignor.Next(Assignment, Members, own, IsSettled);
 
         // A new member needs the assignment even if it gets no partition.
         bool isUnknownToSome = HasMissedWrite || (State == AssignmentState.Remembered && Announced > Written);
@@ -109,6 +115,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     {
         private readonly Dictionary<string, ZnodeStat> _stats = new(StringComparer.Ordinal);
         private ImmutableDictionary<string, string> _members = [];
+        private ImmutableDictionary<string, MemberNotes> _notes = [];
         private Znode? _directory;
 
         protected override bool Apply(TreeChange change)
@@ -120,11 +127,13 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             else if (change.After is { } znode && Group.IsMember(znode))
             {
                 _members = _members.SetItem(change.Path.Name, PartitionMember.DigestOf(znode));
+                _notes = MemberNotes.Of(znode) is { IsEmpty: false } notes ? _notes.SetItem(change.Path.Name, notes) : _notes.Remove(change.Path.Name);
                 _stats[change.Path.Name] = znode.Stat;
             }
             else
             {
                 _members = _members.Remove(change.Path.Name);
+                _notes = _notes.Remove(change.Path.Name);
                 _stats.Remove(change.Path.Name);
             }
 
@@ -137,6 +146,7 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             Oldest = _stats.Keys.MinBy(id => _stats[id].Czxid),
             Announced = _stats.Values.Select(static stat => stat.Mzxid).DefaultIfEmpty().Max(),
             Directory = _directory,
+            Notes = _notes,
         };
     }
 }

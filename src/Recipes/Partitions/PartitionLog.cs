@@ -44,4 +44,26 @@ internal static partial class PartitionLog
         "The partition at {Path} has not run for {Duration}, while instances keep leaving soon after their start. "
         + "This instance runs it until its owner does. Look for an instance that keeps crashing.")]
     public static partial void PartitionUnattended(this ILogger logger, ZnodePath path, TimeSpan duration);
+
+    [LoggerMessage(3422, LogLevel.Warning,
+        "Instances of {Path} keep leaving soon after their start, so a new instance gets no partitions for its first {Duration}. "
+        + "Look for an instance that keeps crashing.")]
+    public static partial void PartitionCrashLoop(this ILogger logger, ZnodePath path, TimeSpan duration);
+
+    [LoggerMessage(3423, LogLevel.Information,
+        "This instance stands by for up to {Duration}, because instances of {Path} keep leaving soon after their start. The others run its partitions.")]
+    public static partial void PartitionStandbyNew(this ILogger logger, ZnodePath path, TimeSpan duration);
+
+    [LoggerMessage(3424, LogLevel.Warning,
+        "This instance stands by, because all its partitions of {Path} keep failing with {ExceptionType}, and no other instance's do. "
+        + "The others run them, and this instance is tried again in {Duration}.")]
+    public static partial void PartitionStandbyFailing(this ILogger logger, ZnodePath path, string? exceptionType, TimeSpan duration);
+
+    [LoggerMessage(3425, LogLevel.Information, "This instance no longer stands by, and takes its share of the partitions of {Path}.")]
+    public static partial void PartitionStandbyEnded(this ILogger logger, ZnodePath path);
+
+    [LoggerMessage(3426, LogLevel.Warning,
+        "Cannot write under {Path} ({Error}), so an instance that fails or keeps crashing keeps its share of the partitions. "
+        + "Check the quota and the ACL.")]
+    public static partial void PartitionStandbyRefused(this ILogger logger, ZnodePath path, ErrorCode error);
 }

@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The znode of one member. Its name contains the digest of the member's first set, so a fixed list needs no bytes of a quota. Another digest
-/// is stored as its data. Without data, an odd version means that the member hashes.
+/// or a note is stored as its data. Without data, an odd version means that the member hashes.
 /// </summary>
 internal sealed class PartitionMember(RecipeContext context, Group group, string firstDigest, Action<Exception?> attempted) : IAsyncDisposable
 {
@@ -52,24 +52,27 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
     public static bool IsHashing(string digest) => digest.StartsWith('-');
 
     /// <summary>Publishes a digest. The first call joins the group in the background. Call it for each view, because a rejoin resets the version.</summary>
-    public async Task AnnounceAsync(string digest, PartitionGroupView view, CancellationToken cancellationToken)
+    public async Task AnnounceAsync(string digest, MemberNotes notes, PartitionGroupView view, CancellationToken cancellationToken)
     {
-        _node ??= new PersistentNode(context, Path, data: default, new() { ReplacesIfDenied = true }, attempted);
-        bool needsNoData = !_hasData && AsHashing(digest) == AsHashing(firstDigest);
+        // A member that stands by from the start must never appear with its whole set.
+        byte[] first = notes.IsEmpty ? [] : Encoding.ASCII.GetBytes(digest + notes.Text);
+        _node ??= new PersistentNode(context, Path, first, new() { ReplacesIfDenied = true }, attempted);
+        bool needsNoData = !_hasData && notes.IsEmpty && AsHashing(digest) == AsHashing(firstDigest);
         if (needsNoData && (view.Members.GetValueOrDefault(Id, digest) == digest || await TryAnnounceByVersionAsync(digest, cancellationToken)))
             return;
 
         // A replaced znode is absent for a moment, which moves hashed partitions. Do not repeat that for every new set.
         if (_node.WasReplaced && IsHashing(digest) && digest != _announced)
             digest = Unknown;
-        if (digest == _announced)
+        string text = digest + notes.Text;
+        if (text == _announced)
             return;
 
         // If the update fails, the znode can have either digest.
         _announced = null;
         _hasData = true;
-        await _node.SetAsync(Encoding.ASCII.GetBytes(digest), cancellationToken);
-        _announced = digest;
+        await _node.SetAsync(Encoding.ASCII.GetBytes(text), cancellationToken);
+        _announced = text;
     }
 
     public ValueTask DisposeAsync() => _node?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -10,34 +10,36 @@ internal sealed class PartitionMembership : IAsyncDisposable
     private readonly PartitionMember _member;
     private readonly PartitionOwnership _ownership;
     private readonly AssignmentReference _reference;
-    private readonly AssignmentKeeper _keeper;
+    private readonly StandbyMonitor _standby;
     private readonly Task _keeping;
 
     /// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
-    /// <param name="attempted">Receives every failure to join, and null for every success.</param>
-    public PartitionMembership(RecipeContext context, Group group, string identity, PartitionSet first, bool isTemporary, Action<Exception?> attempted)
+    public PartitionMembership(RecipeContext context, Group group, string identity, PartitionSet first, bool isTemporary, FailureTracker failures)
     {
         ZnodePath assignment = PartitionAssignment.PathOf(group.Path.Parent);
         var eviction = new AssignmentEviction(context, assignment, identity);
         _context = context;
-        _member = new(context, group, first.Digest, attempted);
+        _member = new(context, group, first.Digest, failure => failures.RecordAttempt(FailureTracker.AllPartitions, failure));
         _ownership = new(_member.Id);
         _reference = new(context.Client, assignment, _member.Id, identity, isTemporary);
-        _keeper = new(context, group, _member, _reference, eviction);
-        _keeping = Task.WhenAll(_keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));
+        var keeper = new AssignmentKeeper(context, group, _member, _reference, eviction);
+        _standby = new(context, group.Path.Parent, _member.Id, failures, keeper.Update);
+        _keeping = Task.WhenAll(keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));
     }
 
     public string Id => _member.Id;
 
-    /// <summary>Returns the names of the partitions that this instance runs.</summary>
-    public HashSet<string> Update(PartitionState state)
+    /// <summary>Returns the names of the partitions that this instance runs, and the set that it offers to run.</summary>
+    public (HashSet<string> Owned, PartitionSet Offered) Update(PartitionState state)
     {
-        _keeper.Update(state);
-        return _ownership.Update(state.View, state.Set);
+        // An instance that stands by keeps its partitions until the assignment moves them, so a refused write stops no work.
+        HashSet<string> owned = _ownership.Update(state.View, state.Set);
+        return (owned, _standby.Update(state, owned));
     }
 
     public async ValueTask DisposeAsync()
     {
+        _standby.Dispose();
         await _stop.CancelAsync();
         await _keeping.ConfigureAwait(RetryRules.NoThrow);
         _stop.Dispose();

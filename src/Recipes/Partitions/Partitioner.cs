@@ -45,8 +45,9 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
             await context.StandByUnderBuildToolAsync(cancellationToken);
             await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
-                membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, RecordJoin);
-                workers.RunOnly(membership.Update(state), standIn.Update(state, membership.Id));
+                membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, failures);
+                (HashSet<string> owned, PartitionSet offered) = membership.Update(state);
+                workers.RunOnly(owned, standIn.Update(state with { Set = offered }, membership.Id));
                 hashing.Update(state.View);
             }
         }

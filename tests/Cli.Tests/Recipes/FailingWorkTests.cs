@@ -72,6 +72,24 @@ public sealed class FailingWorkTests
     }
 
     [Fact]
+    public async Task A_crash_loop_fails_a_strict_doctor_and_instances_that_stand_by_show_why()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        const string first = "/w/members/01234567-1111-8111-9111-111189abcdef";
+        await CreateAsync(tool, first, "");
+        await CreateAsync(tool, "/w/partitions/a/_c_1-lock-0000000001", "web-1");
+        Assert.DoesNotContain("keeps crashing", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+
+        await tool.Client.SetAsync(first, "0123456789abcdef crash-loop failing standby"u8.ToArray());
+
+        Assert.Contains("warning  /w: Instances keep leaving soon after", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
+        Assert.NotEqual(ExitCodes.Success, (await tool.RunAsync("doctor", "--strict")).ExitCode);
+        string[] lines = (await tool.SucceedAsync("partitions")).Lines;
+        Assert.EndsWith("Look for an instance that keeps crashing.", lines[1], StringComparison.Ordinal);
+        Assert.EndsWith("; stands by, because all its partitions failed", lines[2], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_job_shows_a_failure_that_is_older_than_its_attempts()
     {
         await using TestTool tool = await TestTool.StartAsync();

@@ -15,6 +15,7 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
 
     private readonly List<(CancellationTokenSource Stop, Task Running)> _instances = [];
     private readonly ConcurrentQueue<string> _overlaps = new();
+    private readonly ConcurrentDictionary<int, TaskCompletionSource> _breaks = new();
 
     public FakeLogCollector Log { get; } = new();
 
@@ -25,6 +26,9 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
 
     /// <summary>Delays the end of a partition's canceled work.</summary>
     public Func<string, Task> Stopping { get; set; } = static _ => Task.CompletedTask;
+
+    /// <summary>Whether the work of the instance with an index throws.</summary>
+    public Func<int, bool> Throws { get; set; } = static _ => false;
 
     public static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(static i => $"p{i}")];
 
@@ -40,6 +44,9 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
 
     public void StartFixed(ICoordinationClient client, string[] names, TimeProvider? clock = null) =>
         Run(new(ContextOf(client, clock), path, names, new LockOptions()));
+
+    /// <summary>Makes the running work of an instance return, so that it starts again.</summary>
+    public void Break(int index) => _breaks.GetOrAdd(index, static _ => new()).TrySetResult();
 
     public Task RequestStopAsync(int index) => _instances[index].Stop.CancelAsync();
 
@@ -72,9 +79,11 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
 
     private async Task WorkAsync(int index, string name, CancellationToken token)
     {
+        if (Throws(index))
+            throw new InvalidOperationException("The connection string is wrong.");
         if (!Owners.TryAdd(name, index))
             _overlaps.Enqueue(name);
-        await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _breaks.GetOrAdd(index, static _ => new()).Task.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interrupted.Enqueue(name);
         await Stopping(name);
         Owners.TryRemove(name, out _);

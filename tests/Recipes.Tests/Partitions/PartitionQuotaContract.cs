@@ -248,6 +248,29 @@ public abstract class PartitionQuotaContract : IAsyncLifetime
         await RecipeFixture.UntilAsync(async () => await _client.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
     }
 
+    [Fact]
+    public async Task A_failing_instance_keeps_its_share_with_one_warning_if_the_quota_is_nearly_full()
+    {
+        var time = new ObservedTimeProvider();
+        await using PartitionInstances group = new();
+        group.Start(_client, Names(Partitions));
+        await group.UntilCountsAsync(Partitions);
+        group.Start(_client, Names(Partitions), time);
+        await time.AdvanceUntilAsync(group.UntilCountsAsync(Partitions / 2, Partitions / 2), TimeSpan.FromMilliseconds(100));
+        Znode stored = await _client.GetAsync(Assignment);
+        await LimitAsync("byte", stored.Data.Length + (Partitions * LockBytes) + 500);
+        group.Throws = static index => index == 1;
+        group.Break(1);
+
+        await AdvanceUntilAsync(time, () => Task.FromResult(group.CountOf(3426) > 0 || group.CountOf(3424) > 0));
+        DateTimeOffset end = time.GetUtcNow() + (2 * AssignmentKeeper.ProbeInterval);
+        await AdvanceUntilAsync(time, () => Task.FromResult(time.GetUtcNow() > end));
+
+        Assert.Equal((1, 0), (group.CountOf(3426), group.CountOf(3424)));
+        Assert.Equal(stored.Stat.Version, (await _client.GetAsync(Assignment)).Stat.Version);
+        Assert.Empty(HealthProblem.Of(_client));
+    }
+
     protected abstract Task<(IAsyncDisposable Server, CoordinationClient Client)> StartAsync();
 
     private static Task AdvanceUntilAsync(ObservedTimeProvider time, Func<Task<bool>> condition) => RecipeFixture.UntilAsync(

@@ -48,7 +48,9 @@ public sealed class PartitionSharingOnApacheTests(ApacheFixture apache) : Partit
 
 public sealed class FixedListOnApacheTests(ApacheFixture apache) : FixedListContract(new ApacheRecipeFixture(apache));
 
-public sealed class CrashLoopOnApacheTests(ApacheFixture apache) : CrashLoopContract(new ApacheRecipeFixture(apache));
+public sealed class StandbyOnApacheTests(ApacheFixture apache) : StandbyContract(new ApacheRecipeFixture(apache));
+
+@@public sealed class CrashLoopOnApacheTests(ApacheFixture apache) : CrashLoopContract(new ApacheRecipeFixture(apache));
 
 [Trait("Category", "Gate")]
 public sealed class QueueOnApacheTests(ApacheFixture apache) : QueueContract(new ApacheRecipeFixture(apache));

@@ -1,3 +1,5 @@
+using Coordination.Client;
+
 namespace Coordination.Recipes;
 
 /// <summary>Notices that members keep leaving soon after they have joined.</summary>
@@ -10,6 +12,12 @@ internal sealed class CrashLoopDetector(TimeProvider time)
 
     /// <summary>Whether two members have recently left soon after their joins and soon after each other. Any thread can read it.</summary>
     public bool IsLooping => time.GetTimestamp() < Volatile.Read(ref _loopEnd);
+
+    /// <summary>The timestamp of the latest leave that was part of a loop.</summary>
+    public long? LastCrash { get; private set; }
+
+    /// <summary>A member that crashes within one session timeout disappears within two, so this is three.</summary>
+    public static TimeSpan WindowOf(ICoordinationClient client) => 3 * client.Session.Timeout;
 
     /// <param name="window">The longest time that counts as recent or soon.</param>
     public void Update(IEnumerable<string> members, TimeSpan window)
@@ -24,7 +32,11 @@ internal sealed class CrashLoopDetector(TimeProvider time)
             return;
 
         if (IsRecent(_lastEarlyLeave))
+        {
+            LastCrash = now;
             Volatile.Write(ref _loopEnd, now + (long)(window.TotalSeconds * time.TimestampFrequency));
+        }
+
         _lastEarlyLeave = now;
     }
 }

@@ -12,9 +12,6 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class PartitionStandIn(RecipeContext context, PartitionRunner runner)
 {
-    // A member that crashes within one session timeout disappears within two.
-    private const int WindowInSessionTimeouts = 3;
-
     // Larger shares are divided among live members too, and could exceed the limit on one session's locks.
     private const int LargestShare = 10;
 
@@ -29,7 +26,7 @@ internal sealed class PartitionStandIn(RecipeContext context, PartitionRunner ru
     public HashSet<string> Update(PartitionState state, string self)
     {
         (PartitionGroupView view, PartitionSet set) = state;
-        _detector.Update(view.Members.Keys, WindowInSessionTimeouts * context.Client.Session.Timeout);
+        _detector.Update(view.Members.Keys, CrashLoopDetector.WindowOf(context.Client));
         bool isOnDuty = _detector.IsLooping && view.Oldest == self && set.Keys.Length <= LargestShare * view.Members.Count;
         return isOnDuty ? set.Keys.Select(set.NameOf).ToHashSet(StringComparer.Ordinal) : [];
     }

@@ -1,0 +1,34 @@
+using System.Text;
+using Coordination.Client;
+
+namespace Coordination.Recipes;
+
+/// <summary>What a member tells the group besides its set. The words follow the digest in its znode, where 0.8.0 ignores them.</summary>
+/// <param name="SeesCrashLoop">Members keep leaving soon after they have joined.</param>
+/// <param name="IsFailing">All of this member's partitions fail, or did when it last had some.</param>
+/// <param name="StandsBy">This member leaves its partitions to the others.</param>
+internal readonly record struct MemberNotes(bool SeesCrashLoop = false, bool IsFailing = false, bool StandsBy = false)
+{
+    private const string CrashLoop = " crash-loop";
+    private const string Failing = " failing";
+    private const string Standby = " standby";
+
+    public bool IsEmpty => this == default;
+
+    public string Text => (SeesCrashLoop ? CrashLoop : "") + (IsFailing ? Failing : "") + (StandsBy ? Standby : "");
+
+    public static MemberNotes Of(Znode member)
+    {
+        if (member.Data.Length <= PartitionSet.DigestLength || !PartitionMember.HasMarker(member.Path.Name))
+            return default;
+
+        string text = Encoding.ASCII.GetString(member.Data.Span[PartitionSet.DigestLength..]);
+        return new(Has(CrashLoop), Has(Failing), Has(Standby));
+
+        bool Has(string word) => text.Contains(word, StringComparison.Ordinal);
+    }
+}
+
+/// <summary>What a member publishes.</summary>
+/// <param name="Set">The partitions that it offers to run. While it stands by, those are only the ones that no other member can run.</param>
+internal sealed record Announcement(PartitionSet Set, MemberNotes Notes = default);

@@ -1,0 +1,32 @@
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Decides for how long a member reports a crash loop to its group, and logs the beginning.</summary>
+internal sealed class CrashLoopReport(RecipeContext context, ZnodePath path)
+{
+    /// <summary>How long the report lasts after the last crash.</summary>
+    public static readonly TimeSpan Duration = TimeSpan.FromMinutes(3);
+
+    private CrashLoopDetector _detector = new(context.Time);
+    private long _session;
+
+    private bool IsLooping => _detector.LastCrash is { } last && context.Time.GetElapsedTime(last) < Duration;
+
+    /// <summary>Returns whether the member reports a loop.</summary>
+    public bool Update(PartitionGroupView view)
+    {
+        // An outage that ends this session ends those of the other members too, which proves no crash.
+        long session = context.Client.Session.Id;
+        if (session != _session)
+            _detector = new(context.Time);
+        _session = session;
+
+        // An instance that crashes only with work lives longer once it has to stand by.
+        bool wasLooping = IsLooping;
+        _detector.Update(view.Members.Keys, CrashLoopDetector.WindowOf(context.Client) + (wasLooping ? StandbyRule.Probation : TimeSpan.Zero));
+        if (IsLooping && !wasLooping && view.State == AssignmentState.Stored)
+            context.Logger.PartitionCrashLoop(path, StandbyRule.Probation);
+        return IsLooping;
+    }
+}

@@ -1,0 +1,129 @@
+using System.Text;
+using Coordination.Client;
+using Coordination.Recipes.Inspection;
+using Coordination.Testing;
+using static Coordination.Recipes.Tests.PartitionInstances;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A bad release gets no work that runs well elsewhere.</summary>
+public abstract class StandbyContract(RecipeFixture fixture) : RecipeContract(fixture)
+{
+    private const int CrashLoop = 3422;
+    private const int StandsByFailing = 3424;
+    private const int StandbyEnded = 3425;
+
+    private readonly ObservedTimeProvider _time = new();
+
+    [Fact]
+    public async Task An_instance_whose_partitions_all_fail_stands_by_stays_reported_and_is_tried_again()
+    {
+        await using PartitionInstances group = new() { Throws = static index => index == 1 };
+        group.Start(_one, Names(6));
+        await group.UntilCountsAsync(6);
+        group.Start(_two, Names(6), _time);
+        await UntilAsync(static work => work.Partitioners is [{ Instances: [{ Partitions: 3 }, { Partitions: 3 }] }]);
+
+        await _time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(250), () => group.CountOf(StandsByFailing) == 1, "the instance stands by");
+        await group.UntilCountsAsync(6);
+        WorkReport standing = await UntilAsync(static work => work.Failures is [{ IsWholeInstance: true }], step: TimeSpan.FromMilliseconds(250));
+        PartitionerInstance instance = Assert.Single(standing.Partitioners[0].Instances, static one => one.Standby is not null);
+        Assert.Equal((_two.Session.Id, StandbyReason.Failing, 0), (instance.SessionId, instance.Standby, instance.Partitions));
+        Assert.Equal("System.InvalidOperationException", standing.Failures[0].Failures[0].ExceptionType);
+
+        group.Throws = static _ => false;
+        await _time.AdvanceUntilAsync(StandbyRule.Rest / 10, () => group.CountOf(StandbyEnded) == 1, "the instance is tried again");
+        await UntilAsync(static work => work.Failures is [], step: TimeSpan.FromSeconds(2));
+        await group.UntilCountsAsync(3, 3);
+    }
+
+    [Fact]
+    public async Task A_crash_loop_is_reported_keeps_a_new_instance_waiting_and_ends_by_itself()
+    {
+        await using PartitionInstances group = new();
+        group.Start(_one, Names(40), _time);
+        await CrashAsync(group);
+        await CrashAsync(group);
+        await UntilAsync(static work => work.Partitioners is [{ CrashLoopSince: not null }]);
+        group.Interrupted.Clear();
+
+        var clock = new ObservedTimeProvider();
+        await _two.SyncAsync(Members);
+        group.Start(_two, Names(40), clock);
+        await UntilAsync(static work => work.Partitioners[0].Instances.Any(static one => one.Standby == StandbyReason.CrashLoop));
+        await clock.WaitForTimerAsync(StandbyMonitor.Interval);
+        Assert.Empty(group.Interrupted);
+
+        clock.Advance(StandbyRule.Probation);
+        await clock.AdvanceUntilAsync(group.UntilCountsAsync(20, 20), TimeSpan.FromMilliseconds(100));
+        _time.Advance(CrashLoopReport.Duration);
+        await UntilAsync(static work => work.Partitioners is [{ CrashLoopSince: null }], step: StandbyMonitor.Interval);
+        Assert.Equal(1, group.CountOf(CrashLoop));
+    }
+
+    [Fact]
+    public async Task Members_that_leave_in_this_instances_outage_are_no_crash_loop()
+    {
+        var report = new CrashLoopReport(RecipeContext.Of(_one) with { Time = _time }, PartitionInstances.Path);
+        bool Sees(params string[] ids) => report.Update(new([.. ids.Select(static id => KeyValuePair.Create(id, ""))], PartitionAssignment.None, 1));
+        Sees("a");
+        Sees("a", "b", "c");
+        long session = _one.Session.Id;
+
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilAsync(() => _one.Session.Id != session && _one.Session.Id != 0, "the client has a new session");
+
+        Assert.Equal([false, false, false], [Sees("a", "b", "c"), Sees("a", "c"), Sees("a")]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task After_a_quiet_minute_the_lowest_ID_owns_a_single_partition(bool isFixed)
+    {
+        await using PartitionInstances group = new(_time);
+        if (isFixed)
+            group.StartFixed(_one, Names(1));
+        else
+            group.Start(_one, Names(1));
+        await group.UntilCountsAsync(1);
+        await using IPersistentNode lowest = await JoinAsync(Names(1), '0');
+
+        await _time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => group.Owners.IsEmpty, "the first instance gives up the partition");
+        Assert.Equal(["p0"], PartitionAssignment.Read((await _one.GetAsync(Assignment)).Data)!.PartitionsOf(lowest.Path.Name));
+        Assert.True(_time.GetUtcNow() - _time.Start >= Settling.Delay);
+    }
+
+    private async Task CrashAsync(PartitionInstances group)
+    {
+        await group.UntilCountsAsync(40);
+        await using (await JoinAsync(Names(40), 'f'))
+            await group.UntilCountsAsync(20);
+        await group.UntilCountsAsync(40);
+    }
+
+    /// <summary>Joins as a member that runs nothing. The digit decides whether its ID is the lowest or the highest.</summary>
+    private async Task<IPersistentNode> JoinAsync(string[] names, char digit)
+    {
+        byte[] digest = Encoding.UTF8.GetBytes(new PartitionSet(names).Digest);
+        IPersistentNode member = _two.CreateGroup(Members).Join(PartitionMember.NewId(new(digit, PartitionSet.DigestLength)), digest);
+        await member.WaitUntilPresentAsync();
+        return member;
+    }
+
+    private async Task<WorkReport> UntilAsync(Func<WorkReport, bool> condition, TimeSpan step = default)
+    {
+        WorkReport? work = null;
+        await RecipeFixture.UntilAsync(
+            async () =>
+            {
+                _time.Advance(step);
+                work = (await RecipeInspector.ScanAsync(_one, "/", new() { IncludeWork = true })).Work;
+                return condition(work);
+            },
+            "the scan shows it");
+        return work!;
+    }
+}
+
+public sealed class StandbyOnEmbeddedServerTests() : StandbyContract(new EmbeddedFixture());
