@@ -9,6 +9,8 @@ namespace Coordination.Recipes.Tests;
 public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const int StandingIn = 3421;
+    private const int CrashLoop = 3422;
+    private const int StandbyEnded = 3425;
 
     private static readonly TimeSpan FreeLimit = TimeSpan.FromSeconds(6);
 
@@ -27,14 +29,18 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
         await group.UntilCountsAsync(2);
         group.Interrupted.Clear();
         dead = await RestartAsync(dead);
-        Start(group, _two, isFixed, TimeProvider.System);
+        await RecipeFixture.UntilAsync(async () => isFixed || await IsLoopReportedAsync(), "the loop is reported");
+        var clock = new ObservedTimeProvider();
+        Start(group, _two, isFixed, clock);
         await RecipeFixture.UntilAsync(async () => (await RecipeFixture.ChildrenAsync(_one, Members)).Count == 3, "the instance has joined");
+        await clock.AdvanceUntilAsync(
+            TimeSpan.FromSeconds(10), () => isFixed || group.CountOf(StandbyEnded) == 1, "the instance no longer stands by");
         await dead.DisposeAsync();
 
-        await group.UntilCountsAsync(1, 1);
+        await clock.AdvanceUntilAsync(group.UntilCountsAsync(1, 1), TimeSpan.FromMilliseconds(100));
         Assert.Single(group.Interrupted);
-        Assert.Single(group.Log.Problems());
-        Assert.Equal(1, group.CountOf(StandingIn));
+        Assert.Equal(isFixed ? 1 : 2, group.Log.Problems().Count());
+        Assert.Equal((1, isFixed ? 0 : 1), (group.CountOf(StandingIn), group.CountOf(CrashLoop)));
     }
 
     [Fact]
@@ -55,7 +61,8 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
 
         await _time.WaitForTimerAsync(FreeLimit);
         Assert.Single(group.Owners);
-        Assert.Empty(group.Log.Problems());
+        Assert.Single(group.Log.Problems());
+        Assert.Equal(1, group.CountOf(CrashLoop));
     }
 
     [Fact]
@@ -139,6 +146,9 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
 
     private Task UntilOwnerAsync(IPersistentNode member) => RecipeFixture.UntilAsync(
         async () => (await ReadAssignmentAsync())?.PartitionsOf(member.Path.Name).Any() ?? false, "the dead member has a partition");
+
+    private async Task<bool> IsLoopReportedAsync() =>
+        (await new Group(RecipeContext.Of(_two), Members).ReadZnodesAsync(CancellationToken.None)).Any(static one => MemberNotes.Of(one).SeesCrashLoop);
 
     private async Task<PartitionAssignment?> ReadAssignmentAsync() =>
         await _two.TryGetAsync(Assignment) is { } znode ? PartitionAssignment.Read(znode.Data) : null;

@@ -257,17 +257,17 @@ public abstract class PartitionQuotaContract : IAsyncLifetime
         await group.UntilCountsAsync(Partitions);
         group.Start(_client, Names(Partitions), time);
         await time.AdvanceUntilAsync(group.UntilCountsAsync(Partitions / 2, Partitions / 2), TimeSpan.FromMilliseconds(100));
-        Znode stored = await _client.GetAsync(Assignment);
+        Znode stored = (await _client.TryGetAsync(Assignment))!;
         await LimitAsync("byte", stored.Data.Length + (Partitions * LockBytes) + 500);
         group.Throws = static index => index == 1;
         group.Break(1);
 
         await AdvanceUntilAsync(time, () => Task.FromResult(group.CountOf(3426) > 0 || group.CountOf(3424) > 0));
         DateTimeOffset end = time.GetUtcNow() + (2 * AssignmentKeeper.ProbeInterval);
-        await AdvanceUntilAsync(time, () => Task.FromResult(time.GetUtcNow() > end));
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => time.GetUtcNow() > end, "the instance has tried again");
 
         Assert.Equal((1, 0), (group.CountOf(3426), group.CountOf(3424)));
-        Assert.Equal(stored.Stat.Version, (await _client.GetAsync(Assignment)).Stat.Version);
+        Assert.Equal(stored.Stat.Version, (await _client.TryGetAsync(Assignment))!.Stat.Version);
         Assert.Empty(HealthProblem.Of(_client));
     }
 

@@ -87,10 +87,12 @@ public abstract class StandbyContract(RecipeFixture fixture) : RecipeContract(fi
         else
             group.Start(_one, Names(1));
         await group.UntilCountsAsync(1);
+        await using IPersistentNode highest = await JoinAsync(Names(1), 'f');
+        await RecipeFixture.UntilAsync(async () => await _one.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
         await using IPersistentNode lowest = await JoinAsync(Names(1), '0');
 
-        await _time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => group.Owners.IsEmpty, "the first instance gives up the partition");
-        Assert.Equal(["p0"], PartitionAssignment.Read((await _one.GetAsync(Assignment)).Data)!.PartitionsOf(lowest.Path.Name));
+        await _time.AdvanceUntilAsync(TimeSpan.FromSeconds(5), () => group.Owners.IsEmpty, "the first instance gives up the partition");
+        Assert.Equal(["p0"], PartitionAssignment.Read((await _one.TryGetAsync(Assignment))!.Data)!.PartitionsOf(lowest.Path.Name));
         Assert.True(_time.GetUtcNow() - _time.Start >= Settling.Delay);
     }
 

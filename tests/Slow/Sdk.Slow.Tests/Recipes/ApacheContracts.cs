@@ -50,7 +50,7 @@ public sealed class FixedListOnApacheTests(ApacheFixture apache) : FixedListCont
 
 public sealed class StandbyOnApacheTests(ApacheFixture apache) : StandbyContract(new ApacheRecipeFixture(apache));
 
-@@public sealed class CrashLoopOnApacheTests(ApacheFixture apache) : CrashLoopContract(new ApacheRecipeFixture(apache));
+public sealed class CrashLoopOnApacheTests(ApacheFixture apache) : CrashLoopContract(new ApacheRecipeFixture(apache));
 
 [Trait("Category", "Gate")]
 public sealed class QueueOnApacheTests(ApacheFixture apache) : QueueContract(new ApacheRecipeFixture(apache));
