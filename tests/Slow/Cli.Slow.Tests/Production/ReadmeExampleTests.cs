@@ -10,7 +10,7 @@ namespace Coordination.Cli.Slow.Tests.Production;
 [Collection(nameof(Exclusive))]
 public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<ReadmePrograms>, IAsyncLifetime
 {
-    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true };
+    private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true, MemberArguments = static _ => ["-DminSessionTimeout=500"] };
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
     private readonly List<RunningProcess> _instances = [];
 
@@ -33,6 +33,41 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     [InlineData("Lock")]
     [InlineData("Endpoint")]
     public async Task An_order_is_paid_only_while_its_lock_is_free(string example) => await AssertLocksAsync(await StartAsync(programs.PathOf(example)));
+
+    [Fact]
+    public async Task The_first_example_answers_503_in_an_outage_that_begins_during_or_before_its_work()
+    {
+        // The session is shorter than the example's one second of work, so the outage costs the lock.
+        Uri address = await StartAsync(
+            programs.PathOf("Lock"), "Production", "--Coordination:SessionTimeout=00:00:00.7", "--Logging:LogLevel:Coordination.Recipes=Debug");
+        await WaitUntilPaidAsync();
+
+        Task<string> during = PayAsync(address, 8, HttpStatusCode.ServiceUnavailable);
+        await _instances[0].WaitForTextAsync("Acquired /locks/orders/8/", Hang.Limit, Cancellation);
+        SignalMembers(PosixSignalNumber.Stop);
+
+        Assert.Contains("The lock was lost.", await during, StringComparison.Ordinal);
+        await _instances[0].WaitForTextAsync("Lost ownership of /locks/orders/8/", Hang.Limit, Cancellation);
+        Assert.Contains("The request was interrupted.", await PayAsync(address, 9, HttpStatusCode.ServiceUnavailable), StringComparison.Ordinal);
+
+        SignalMembers(PosixSignalNumber.Continue);
+        await WaitUntilPaidAsync();
+
+        void SignalMembers(PosixSignalNumber signal)
+        {
+            foreach (RunningProcess member in _production.Members.Values)
+                member.Signal(signal);
+        }
+
+        Task WaitUntilPaidAsync() => Eventually.HoldsAsync(
+            async () =>
+            {
+                using HttpResponseMessage response = await _http.PostAsync(new Uri(address, "/orders/7/pay"), content: null, Cancellation);
+                Assert.NotEqual(HttpStatusCode.InternalServerError, response.StatusCode);
+                return response.IsSuccessStatusCode;
+            },
+            () => _instances[0].Output);
+    }
 
     [Fact]
     public async Task A_native_endpoint_reports_a_busy_lock_and_an_outage()
@@ -147,7 +182,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
         return await response.Content.ReadAsStringAsync(Cancellation);
     }
 
-    private async Task<Uri> StartAsync(string program, string environment = "Production")
+    private async Task<Uri> StartAsync(string program, string environment = "Production", params string[] arguments)
     {
         const string Listening = "Now listening on: ";
         ProcessOptions options = new()
@@ -155,7 +190,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
             WorkingDirectory = _production.Directory.Combine("orders"),
             Environment = new Dictionary<string, string?> { ["Coordination__SettingsDirectory"] = _production.Directory.Combine("ensemble/apps/orders") },
         };
-        _instances.Add(RunningProcess.Start(program, ["--environment", environment, "--urls", "http://127.0.0.1:0"], options));
+        _instances.Add(RunningProcess.Start(program, ["--environment", environment, "--urls", "http://127.0.0.1:0", .. arguments], options));
         string line = await _instances[^1].WaitForLineAsync(static text => text.Contains(Listening, StringComparison.Ordinal), Hang.Limit, Cancellation);
         return new(line.Split(Listening)[1]);
     }
