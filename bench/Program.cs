@@ -13,6 +13,7 @@ using Coordination.Bench.Failures;
 using Coordination.Bench.Hosts;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Partitions;
+using Coordination.Bench.Partitions.Faults;
 using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
 using Coordination.Bench.Tls;
@@ -20,6 +21,13 @@ using Coordination.Bench.Tls;
 // The application's startup time is measured, so it does not build the commands.
 if (args is [SdkApplication.Verb, .. var settings])
     return await SdkApplication.RunAsync(settings);
+
+// This one restarts all the time, and building the commands would take CPU time from the other instances.
+if (args is [FaultApplication.Verb, var sdk, var fault, .. var connection])
+{
+    await FaultApplication.RunAsync(sdk, fault, connection);
+    return 0;
+}
 
 var fsync = new Argument<bool>("fsync") { Description = "Whether writes are logged and fsynced." };
 var port = new Argument<int>("port");
@@ -49,6 +57,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     LocksCommand.Create(),
     RushCommand.Create(),
     PartitionsCommand.Create(),
+    PartitionFaultsCommand.Create(),
     CacheCommand.Create(),
     ChangesCommand.Create(),
     DashboardCommand.Create(),
