@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Coordination.Cli.Slow.Tests.Ensembles;
 using Coordination.Testing;
@@ -10,6 +11,9 @@ public sealed class PartitionedServiceTests
 {
     // Enough that hashing leaves none of four instances idle.
     private const int Tenants = 90;
+    private const string Group = "/workers/tenants";
+
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(20);
 
     [Theory]
     [InlineData(false)]
@@ -59,6 +63,50 @@ public sealed class PartitionedServiceTests
         Assert.DoesNotContain("fail: Coordination", instances.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_failing_instance_beside_0_8_0_gives_up_its_tenants_and_a_deployment_and_its_rollback_end_even()
+    {
+        string released = RepositoryRoot.Combine("artifacts/release/0.8.0/ProductionApp/Coordination.ProductionApp");
+        Assert.True(File.Exists(released), "Run eng/build-release.sh 0.8.0 ProductionApp.");
+        await using NamedHosts hosts = await NamedHosts.CreateAsync();
+        await StartMembersAsync(hosts);
+        var instances = new TenantInstances(hosts, hasFixedList: false);
+        await instances.SetTenantsAsync(40);
+        for (int i = 0; i < 3; i++)
+            await instances.StartAsync(released);
+        await instances.WaitUntilEvenAsync();
+        await hosts.SucceedAsync("doctor --strict");
+
+        RunningProcess failing = await instances.StartAsync(ProductionEnsemble.CurrentApplication, isFailing: true);
+        await instances.WaitUntilEvenWithoutAsync(failing).WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
+        Assert.Contains(Group, await hosts.ExpectAsync(ExitCodes.CheckFailed, "doctor --strict"), StringComparison.Ordinal);
+
+        // No event shows that nothing is written, so the test watches for a while.
+        (string versions, HashSet<TenantRun> running) = (await ReadVersionsAsync(hosts), instances.Running);
+        for (var watched = Stopwatch.StartNew(); watched.Elapsed < QuietTime;)
+            Assert.Equal(versions, await ReadVersionsAsync(hosts));
+        Assert.Equal(running, instances.Running);
+        Assert.True(await failing.StopAsync(Hang.Limit));
+
+        foreach (string program in (string[])[ProductionEnsemble.CurrentApplication, released])
+        {
+            foreach (RunningProcess old in instances.Live)
+                await ReplaceAsync(instances, old, program);
+            await instances.WaitUntilEvenAsync();
+        }
+    }
+
+    /// <summary>Returns the stats of the assignment, the list of members and each of the four members.</summary>
+    private static async Task<string> ReadVersionsAsync(NamedHosts hosts)
+    {
+        string[] members = (await hosts.SucceedAsync($"ls {Group}/members --app orders")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal(4, members.Length);
+        List<string> stats = [];
+        foreach (string path in (string[])["assignment/current", "members", .. members.Select(static member => $"members/{member}")])
+            stats.Add(await hosts.SucceedAsync($"stat {Group}/{path} --app orders --json"));
+        return string.Concat(stats);
+    }
+
     private static async Task StartMembersAsync(NamedHosts hosts)
     {
         (string launcher, string delay) = (hosts.Directory.Combine("delay-fsync"), hosts.Directory.Combine("delay"));
@@ -70,9 +118,9 @@ public sealed class PartitionedServiceTests
         await hosts.SucceedAsync("app add orders");
     }
 
-    private static async Task ReplaceAsync(TenantInstances instances, RunningProcess old)
+    private static async Task ReplaceAsync(TenantInstances instances, RunningProcess old, string? program = null)
     {
-        await instances.StartAsync(ProductionEnsemble.CurrentApplication);
+        await instances.StartAsync(program ?? ProductionEnsemble.CurrentApplication);
         await instances.WaitUntilAllRunAsync();
         Assert.True(await old.StopAsync(Hang.Limit));
         Assert.Equal(0, old.ExitCode);

@@ -25,7 +25,7 @@ internal sealed class TenantInstances(NamedHosts hosts, bool hasFixedList)
     }
 
     /// <summary>Starts an instance, and waits until it has work.</summary>
-    public async Task StartAsync(string program)
+    public async Task<RunningProcess> StartAsync(string program, bool isFailing = false)
     {
         string folder = hosts.Directory.Combine($"tenants-{_all.Count}");
         await hosts.ShellAsync($"cp -R ensemble/apps/orders {folder}");
@@ -33,14 +33,18 @@ internal sealed class TenantInstances(NamedHosts hosts, bool hasFixedList)
         // The application needs the same host names as the tool.
         hosts.Tool = program;
         _all.Add(hosts.StartTool(
-            $"--name orders --tenants true --fixed {hasFixedList} --urls http://127.0.0.1:0 --contentRoot {folder} --Coordination:SettingsDirectory {folder}"));
+            $"--name orders --tenants true --fixed {hasFixedList} --failing {isFailing} --urls http://127.0.0.1:0 "
+            + $"--contentRoot {folder} --Coordination:SettingsDirectory {folder}"));
         hosts.Tool = ProductionEnsemble.CurrentTool;
         await _all[^1].WaitForLineAsync(static line => line.StartsWith("tenant ", StringComparison.Ordinal), Hang.Limit, Cancellation);
+        return _all[^1];
     }
 
     public Task WaitUntilAllRunAsync() => WaitAsync(spread: int.MaxValue);
 
     public Task WaitUntilEvenAsync() => WaitAsync(spread: 1);
+
+    public Task WaitUntilEvenWithoutAsync(RunningProcess idle) => WaitAsync(spread: 1, idle);
 
     public override string ToString() => string.Concat(_all.Select(static (instance, i) => $"--- instance {i}\n{instance.Output}{instance.Error}"));
 
@@ -50,11 +54,11 @@ internal sealed class TenantInstances(NamedHosts hosts, bool hasFixedList)
         where words is ["tenant", _, _, _] && words[1] == verb
         select new TenantRun(words[2], words[3]);
 
-    private Task WaitAsync(int spread) => Eventually.HoldsAsync(
+    private Task WaitAsync(int spread, RunningProcess? idle = null) => Eventually.HoldsAsync(
         () =>
         {
             Assert.Empty(_all.SelectMany(static instance => Reported(instance, "overlapped")));
-            HashSet<TenantRun>[] shares = [.. Live.Select(RunningOn)];
+            HashSet<TenantRun>[] shares = [.. Live.Where(instance => instance != idle).Select(RunningOn)];
             IEnumerable<string> running = shares.SelectMany(static share => share).Select(static run => run.Tenant);
             return running.Order(StringComparer.Ordinal).SequenceEqual(_tenants, StringComparer.Ordinal)
                 && shares.Max(static share => share.Count) - shares.Min(static share => share.Count) <= spread;
