@@ -1,5 +1,4 @@
 global using static ExampleContext;
-global using Coordination.DistributedLockAdapter;
 global using Polly;
 
 static class ExampleContext
@@ -10,11 +9,7 @@ static class ExampleContext
     public static Task<int> SendInvoicesAsync(CancellationToken cancellationToken) => Task.FromResult(0);
     public static Task<bool> IsCatalogImportedAsync(CancellationToken cancellationToken) => Task.FromResult(false);
     public static Task ImportCatalogAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    public static Task AppendAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
-    public static void Append(CancellationToken cancellationToken) { }
     public static Task RenderAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    public static Task RebuildIndexAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    public static Task ReplaceAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task PublishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task TransferAsync(long first, long second, CancellationToken cancellationToken) => Task.CompletedTask;
 }
