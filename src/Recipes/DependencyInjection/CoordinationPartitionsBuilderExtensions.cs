@@ -64,6 +64,27 @@ public static class CoordinationPartitionsBuilderExtensions
             new Partitioner(services.Recipes(key), root, partitions(services), services.OptionsNamed<PartitionedServiceOptions>(own)));
         builder.Services.AddSingleton<IHostedService>(services =>
             new PartitionedServiceHost<TService>(services.Recipes(key), root, services.GetRequiredKeyedService<Partitioner>(own), services));
+        return builder.AddPartitionOwners(path);
+    }
+
+    /// <summary>
+    /// Registers a keyed <see cref="IObservable{T}"/> of <see cref="PartitionOwners"/>. Its key is the path, or <c>"key:path"</c> with a keyed
+    /// builder. <c>AddPartitionedService</c> also registers it, so call this method only in a process that runs no worker.
+    /// </summary>
+    /// <remarks>
+    /// The observable behaves like <see cref="PartitionerExtensions.ObservePartitionOwners"/>, but it keeps watching from the first subscription
+    /// until the container is disposed. A later subscriber receives the latest value without a request.
+    /// </remarks>
+    /// <param name="builder">The builder to add to.</param>
+    /// <param name="path">The path of the partitioner. It does not have to exist.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    /// <exception cref="ArgumentException">The path is not a valid znode path.</exception>
+    public static ICoordinationBuilder AddPartitionOwners(this ICoordinationBuilder builder, string path)
+    {
+        builder.AddRecipes();
+        ZnodePath root = path;
+        object? key = builder.ServiceKey;
+        builder.Services.TryAddKeyedSingleton<IObservable<PartitionOwners>>(builder.KeyOf(path), (services, _) => new SharedOwners(services.Recipes(key), root));
         return builder;
     }
 }

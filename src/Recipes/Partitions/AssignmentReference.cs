@@ -22,9 +22,11 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
 
     public static bool IsName(string name) => name.Split('.') is [var id, _, _] && Guid.TryParse(id, out _);
 
+    public static string MemberOf(string name) => name.Split('.')[0];
+
     /// <summary>Returns the IDs of the members whose children show that they have read a version.</summary>
     public static IEnumerable<string> ReadersOf(int version, IEnumerable<string> names) =>
-        names.Where(name => name.EndsWith(Invariant($".{version}"), StringComparison.Ordinal)).Select(static name => name.Split('.')[0]);
+        names.Where(name => name.EndsWith(Invariant($".{version}"), StringComparison.Ordinal)).Select(MemberOf);
 
     /// <summary>Tries to free the quota of an empty container. The server takes minutes, and keeps one that never had a child.</summary>
     /// <returns>False if the znode is in use.</returns>

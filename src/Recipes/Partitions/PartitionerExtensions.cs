@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create a partitioner at a specified znode path.</summary>
+/// <summary>Provides extension methods that create or observe a partitioner at a specified znode path.</summary>
 public static class PartitionerExtensions
 {
     /// <summary>Creates a partitioner, which distributes partitions among processes.</summary>
@@ -33,4 +33,18 @@ public static class PartitionerExtensions
     public static IPartitioner CreatePartitioner(
         this ICoordinationClient client, ZnodePath path, IObservable<IEnumerable<string>> partitions, LockOptions? options = null) =>
         new Partitioner(RecipeContext.Of(client), path, partitions, options ?? new LockOptions());
+
+    /// <summary>Watches the owners of a partitioner's partitions without joining it. The sequence emits the current owners, and then the changes.</summary>
+    /// <remarks>
+    /// Each subscriber is called on the thread pool, and a slow one receives only the latest value. The sequence continues across outages and
+    /// sessions, and completes when the client is disposed. A denied read is logged and retried, and the owners are unknown meanwhile.
+    /// </remarks>
+    /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
+    /// <param name="path">The path of the partitioner or the partitioned service. It does not have to exist.</param>
+    /// <returns>The sequence of owners.</returns>
+    public static IObservable<PartitionOwners> ObservePartitionOwners(this ICoordinationClient client, ZnodePath path)
+    {
+        RecipeContext context = RecipeContext.SharedBy(client);
+        return OwnerWatch.OnThreadPool(context, OwnerWatch.Observe(context, path));
+    }
 }
