@@ -30,6 +30,7 @@ internal sealed class RecipeMetrics
     private readonly Histogram<double>? _jobDelay;
     private readonly Counter<long>? _jobAbandoned;
     private readonly UpDownCounter<long>? _failing;
+    private readonly UpDownCounter<long>? _ownedPartitions;
 
     public RecipeMetrics(IMeterFactory factory)
         : this(factory.Create(new MeterOptions(MeterName)))
@@ -66,6 +67,8 @@ internal sealed class RecipeMetrics
             "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
         _failing = meter.CreateUpDownCounter<long>(
             "coordination.work.failing", "{worker}", "Number of elected services and partitions that keep failing on this instance.");
+        _ownedPartitions = meter.CreateUpDownCounter<long>(
+            "coordination.partitions.owned", "{partition}", "Number of partitions that are assigned to this instance.");
     }
 
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
@@ -95,11 +98,15 @@ internal sealed class RecipeMetrics
     /// <summary>Counts a scheduled run that was abandoned because its instance repeatedly crashed or lost the job's lock.</summary>
     public void JobAbandoned(string job) => Count(_jobAbandoned, Tag("coordination.job.name", job));
 
-    public void FailingChanged(string recipe, int change)
+    public void FailingChanged(string recipe, int change) => Add(_failing, change, Tag("coordination.recipe", recipe));
+
+    public void OwnedPartitionsChanged(int change) => Add(_ownedPartitions, change);
+
+    private static void Add(UpDownCounter<long>? instrument, int change, params ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         try
         {
-            _failing?.Add(change, Tag("coordination.recipe", recipe));
+            instrument?.Add(change, tags);
         }
         catch (Exception)
         {

@@ -66,4 +66,8 @@ internal static partial class PartitionLog
         "Cannot write under {Path} ({Error}), so an instance that fails or keeps crashing keeps its share of the partitions. "
         + "Check the quota and the ACL.")]
     public static partial void PartitionStandbyRefused(this ILogger logger, ZnodePath path, ErrorCode error);
+
+    [LoggerMessage(3427, LogLevel.Information,
+        "This instance's share of the partitions of {Path} is now {Count}. It gained {GainedCount} [{Gained}] and lost {LostCount} [{Lost}].")]
+    public static partial void PartitionShareChanged(this ILogger logger, ZnodePath path, int count, int gainedCount, string gained, int lostCount, string lost);
 }

@@ -39,6 +39,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
         var standIn = new PartitionStandIn(context, runner);
         var workers = new PartitionWorkers(runner.RunAsync, standIn.RunAsync);
         using var hashing = new HashingReport(context, path);
+        using var share = new ShareReport(context, path);
         PartitionMembership? membership = null;
         try
         {
@@ -47,6 +48,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
             {
                 membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, failures);
                 (HashSet<string> owned, PartitionSet offered) = membership.Update(state);
+                share.Update(owned);
                 workers.RunOnly(owned, standIn.Update(state with { Set = offered }, membership.Id));
                 hashing.Update(state.View);
             }

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
@@ -15,7 +13,6 @@ internal sealed class HolderReport
     public const int ReadsPerMinute = 10;
 
     private const int MaxRemembered = 1024;
-    private const int MaxTextLength = 250;
     private const string Unknown = "unknown";
 
     private readonly Lock _gate = new();
@@ -35,22 +32,7 @@ internal sealed class HolderReport
             _ = ReportAsync(context, path, waiter.Czxid, timeout);
     }
 
-    /// <summary>Keeps text from a znode on one line, without characters that a terminal would interpret.</summary>
-    private static string Printable(string? text)
-    {
-        if (string.IsNullOrEmpty(text))
-            return Unknown;
-
-        var printable = new StringBuilder();
-        foreach (char c in text.AsSpan(0, Math.Min(text.Length, MaxTextLength)))
-        {
-            bool isUnsafe = char.GetUnicodeCategory(c)
-                is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
-            printable.Append(isUnsafe ? Invariant($@"\u{(int)c:x4}") : c);
-        }
-
-        return printable.ToString();
-    }
+    private static string Printable(string? text) => string.IsNullOrEmpty(text) ? Unknown : PrintableText.Of(text);
 
     private bool TryBeginRead(ZnodePath holder, bool isUnique, TimeProvider time)
     {
