@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Coordination.Protocol;
@@ -24,13 +25,32 @@ internal abstract class ScanCommand : CliCommand
     /// <summary>The words that complete the message for an empty result, "No ... under PATH", such as <c>elections</c>.</summary>
     protected abstract string Subject { get; }
 
+    protected Argument<string?> PathArgument => _path;
+
     protected virtual bool NeedsServices => false;
 
     protected virtual bool NeedsWork => false;
 
     public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ZnodePath root = call.ResolvePath(call.Get(_path) ?? "/");
+        string? given = call.Get(_path);
+        ZnodePath root = call.ResolvePath(given ?? "/");
+        RecipeReport report = await ScanAsync(call, root, cancellationToken);
+        Listing listing = List(call, report);
+        if (listing is { Rows: [], Text: [] } && MayBeName(given))
+            listing = await FindByNameAsync(call, given, cancellationToken) ?? listing;
+
+        Print(call, root, report, listing);
+        return ExitCodes.Success;
+    }
+
+    protected abstract Listing List(Invocation call, RecipeReport report);
+
+    /// <summary>Lists what has the argument as its name, after it has found nothing as a path. Returns null if the command takes no names.</summary>
+    protected virtual Task<Listing?> FindByNameAsync(Invocation call, string name, CancellationToken cancellationToken) => Task.FromResult<Listing?>(null);
+
+    protected async Task<RecipeReport> ScanAsync(Invocation call, ZnodePath root, CancellationToken cancellationToken)
+    {
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         RecipeReport report;
         using (ProgressLine line = call.Output.Progress("Searching"))
@@ -50,21 +70,21 @@ internal abstract class ScanCommand : CliCommand
                 + string.Join(", ", report.Skipped.Take(MaxSkippedNames)) + (report.Skipped.Count > MaxSkippedNames ? ", ..." : ""));
         }
 
-        Print(call, root, report);
-        return ExitCodes.Success;
+        return report;
     }
 
-    protected abstract Listing List(Invocation call, RecipeReport report);
+    private static bool MayBeName([NotNullWhen(true)] string? given) => given is [not ('/' or '.'), ..];
 
-    private void Print(Invocation call, ZnodePath root, RecipeReport report)
+    private void Print(Invocation call, ZnodePath root, RecipeReport report, Listing listing)
     {
-        Listing listing = List(call, report);
         if (call.Json)
             call.Output.Json(listing.Json);
         else if (listing.Rows.Count > 0 && call.Terminal.IsOutputTerminal && listing.ForTerminal is { } lines)
             call.Output.Lines(lines);
         else if (listing.Rows.Count > 0)
             call.Output.Table(listing.Headers, listing.Rows);
+        else if (listing is { Text: [], IfEmpty: { } note })
+            call.Output.Note(note);
         else if (listing.Text.Count == 0 && report.Skipped.Count > 0)
             call.Output.Note($"No {Subject} in the znodes that you may read under {root}.");
         else if (listing.Text.Count == 0)
@@ -94,7 +114,7 @@ internal abstract class ScanCommand : CliCommand
     /// conclude from the empty result that the lock is free.
     /// </summary>
     protected virtual string NameHint(string? given) =>
-        given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
+        MayBeName(given) ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
 
     protected sealed record Listing(object Json, string[] Headers, IReadOnlyList<string?[]> Rows)
     {
@@ -103,5 +123,8 @@ internal abstract class ScanCommand : CliCommand
 
         /// <summary>The lines to show after the table, even if that has no rows.</summary>
         public IReadOnlyList<string> Text { get; init; } = [];
+
+        /// <summary>The message for an empty result, or null for the usual one.</summary>
+        public string? IfEmpty { get; init; }
     }
 }

@@ -1,7 +1,7 @@
 import { h } from './dom.js';
 import { note } from './editor.js';
 import { age, number, text } from './format.js';
-import { link } from './route.js';
+import { current, link } from './route.js';
 import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
 
 const tones = { Running: 'good', Failing: 'bad', Waiting: 'info', Unowned: 'info' };
@@ -10,10 +10,12 @@ export const partitions = ({ path }) => ({
     source: 'partitions',
     heading: () => path
         ? title(text(path), 'All partitions, with the failing ones first.', filter('Filter by partition or owner'))
-        : title('Partitions', "Each instance's share, and the partitions that fail, wait or have no owner.", filter('Filter by path')),
+        : title('Partitions', "Each instance's share, and the partitions that fail, wait or have no owner.", filter('Filter by path, partition or owner')),
     render: ({ scan, list }) => [
         summary(list.total, 'partitioner', scan),
-        list.total === 0 && nothing(scan, 'No partitioners found', 'A partitioned service appears here while an instance runs it.'),
+        list.total === 0 && (!path && current().parameters.filter
+            ? nothing(scan, 'Nothing matches the filter', 'Clear the filter to see all partitioners.')
+            : nothing(scan, 'No partitioners found', 'A partitioned service appears here while an instance runs it.')),
         h('div', { class: 'stack', key: 'partitioners' }, list.items.map(item => card(item, Boolean(path)))),
         pager(path && list.total > 0 ? list.items[0].partitions : list),
     ],
@@ -28,7 +30,7 @@ function card(item, isOpen) {
         item.note && note('info', item.note),
         item.instances.length > 0 && instances(item.instances),
         item.partitions.total > 0 && rows(item.partitions.items),
-        !isOpen && more > 0 && h('p', { key: 'more' }, h('a', { href }, `And ${number(more)} more`)));
+        !isOpen && more > 0 && h('p', { key: 'more' }, h('a', { href: link('partitions', { path: item.path, filter: item.filter }) }, `And ${number(more)} more`)));
 }
 
 const instances = items => table('Instances', [['Instance'], ['Partitions', 'number w15'], ['Failing', 'number w12']], items.map(instance => ({

@@ -15,23 +15,32 @@ internal sealed class PartitionViews(RecipeScans scans)
 
         // A partial scan may have found an assignment but not yet its members, which would look like partitions without owners.
         IReadOnlyList<PartitionerDescription> all = scan.IsComplete ? scans.WorkOf(scan).Partitioners : [];
-        PartitionerDescription[] shown = [.. all.Where(one => request.Path is { } path ? one.Path == path : request.Matches(one.Path.Value))];
+        PartitionerDescription[] shown =
+            [.. all.Where(one => request.Path is { } path ? one.Path == path : request.Matches(one.Path.Value) || HasMatch(one, request))];
         return new() { ["scan"] = ViewJson.Progress(scan), ["list"] = request.PageOf(shown).ToJson(one => Describe(one, request)) };
     }
+
+    private static bool HasMatch(PartitionerDescription partitioner, ViewRequest request) =>
+        request.Filter.Length > 0 && partitioner.Partitions.Any(one => Matches(one, request));
+
+    private static bool Matches(PartitionDescription partition, ViewRequest request) => request.Matches(partition.Name) || request.Matches(partition.Owner ?? "");
 
     private static JsonObject Describe(PartitionerDescription partitioner, ViewRequest request)
     {
         bool isOpen = request.Path is not null;
+        bool isFiltered = isOpen || HasMatch(partitioner, request);
         PartitionDescription[] rows =
         [
             .. partitioner.Partitions
-                .Where(one => isOpen ? request.Matches(one.Name) || request.Matches(one.Owner ?? "") : one.State >= PartitionStatus.Unowned)
-                .OrderByDescending(static one => one.State == PartitionStatus.Idle ? PartitionStatus.Running : one.State),
+                .Where(one => isFiltered ? Matches(one, request) : one.State >= PartitionStatus.Unowned)
+                .OrderByDescending(one => one.Name == request.Filter)
+                .ThenByDescending(static one => one.State == PartitionStatus.Idle ? PartitionStatus.Running : one.State),
         ];
         ListPage<PartitionDescription> page = isOpen ? request.PageOf(rows) : new([.. rows.Take(RowsInList)], 1, rows.Length);
         return new()
         {
             ["path"] = partitioner.Path.Value,
+            ["filter"] = isFiltered ? request.Filter : null,
             ["summary"] = WorkFindings.Summary(partitioner),
             ["note"] = partitioner.IsComplete ? null : WorkFindings.Incomplete,
             ["warning"] = WorkFindings.CrashLoop(partitioner)?.Message,

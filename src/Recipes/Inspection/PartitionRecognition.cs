@@ -63,7 +63,7 @@ internal sealed class PartitionRecognition(ZnodePath path)
     private PartitionerDescription Describe()
     {
         string[] digests = [.. _members.Values.Select(PartitionMember.DigestOf).Distinct(StringComparer.Ordinal)];
-        Dictionary<string, Instance?> owners = Owners(usesAssignment: !Array.Exists(digests, PartitionMember.IsHashing));
+        Dictionary<string, Instance?> owners = Owners(usesAssignment: _assignment.Shares.Length > 0 && !Array.Exists(digests, PartitionMember.IsHashing));
         Dictionary<long, int> counts = owners.Values.OfType<Instance>().CountBy(static owner => owner.Session).ToDictionary();
         ILookup<long, StandbyReason?> standby = _members.Values.ToLookup(static member => member.Stat.EphemeralOwner, StandbyOf);
         IEnumerable<PartitionerInstance> instances =
@@ -103,6 +103,7 @@ internal sealed class PartitionRecognition(ZnodePath path)
         IEnumerable<(string, Instance?)> reported =
             from report in _reports.Values
             from name in report.Failures.Select(static failure => failure.Partition).OfType<string>()
+            where name != FailureTracker.AllPartitions
             select (name, (Instance?)new Instance(report.Instance, report.SessionId));
 
         Dictionary<string, Instance?> owners = new(StringComparer.Ordinal);
@@ -130,11 +131,11 @@ internal sealed class PartitionRecognition(ZnodePath path)
         return new(name, state, owner?.Identity, held, failure);
     }
 
-    /// <summary>A member's identity is stored with the assignment. Without one, only its session names it.</summary>
+    /// <summary>A member's identity is stored with the assignment. Without one, only a report or its session names it.</summary>
     private Instance InstanceOf(Znode member)
     {
         long session = member.Stat.EphemeralOwner;
-        return new(_identities.GetValueOrDefault(session) ?? Invariant($"session 0x{session:x}"), session);
+        return new(_identities.GetValueOrDefault(session) ?? _reports.GetValueOrDefault(session)?.Instance ?? Invariant($"session 0x{session:x}"), session);
     }
 
     private sealed record Instance(string Identity, long Session);
