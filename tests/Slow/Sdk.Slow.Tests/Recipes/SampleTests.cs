@@ -83,7 +83,7 @@ public sealed class SampleTests
         RunningProcess.Start("dotnet", [Assembly(sample), .. arguments]);
 
     /// <summary>Returns the path of the sample's assembly for the build configuration of this test.</summary>
-    private static string Assembly(string sample)
+    internal static string Assembly(string sample)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
         return Path.Combine(Samples, sample, "bin", output.Parent!.Name, output.Name, $"{sample}.dll");
