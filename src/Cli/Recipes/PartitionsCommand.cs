@@ -43,7 +43,7 @@ internal sealed class PartitionsCommand : ScanCommand
             Text = [.. found.SelectMany(static one => Lines(one.Partition).Prepend(Heading(one.Partitioner)))],
             IfEmpty = all.Count == 0
                 ? "No partitioners under /."
-                : $"No {subject} of the {Formats.Count(all.Count, "partitioner")} is named {name}. To list the names, run 'coordination partitions --all'.",
+                : $"Found no {subject} named {name} in {Formats.Count(all.Count, "partitioner")}. To list the names, run 'coordination partitions --all'.",
         };
     }
 

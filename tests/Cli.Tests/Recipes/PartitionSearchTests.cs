@@ -35,7 +35,7 @@ public sealed class PartitionSearchTests
         await HoldAsync(tool, "/mail", "a-h", "web-1");
 
         Assert.StartsWith("/mail: ", (await tool.SucceedAsync("partitions", "mail")).Lines[0], StringComparison.Ordinal);
-        Assert.StartsWith("No known partition of the 2 partitioners is named 18", (await tool.SucceedAsync("partitions", "18")).Error, StringComparison.Ordinal);
+        Assert.StartsWith("Found no known partition named 18 in 2 partitioners.", (await tool.SucceedAsync("partitions", "18")).Error, StringComparison.Ordinal);
     }
 
     [Fact]
