@@ -12,7 +12,7 @@ internal sealed class ConfigRevertCommand : ConfigWriteCommand
         : base("revert", "Undo one change, and keep the later ones.", "coordination config revert 42 --root /config/orders --wait 10s") =>
         AddAll(_revision, _dryRun);
 
-    public override string Remarks => $"The exit code is {ExitCodes.Conflict} if one of the change's znodes has changed since.";
+    public override string Remarks => $"The exit code is {ExitCodes.Conflict} if one of the change's znodes or list elements has changed since.";
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {

@@ -94,7 +94,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         }
     }
 
-    private static async Task<ConfigurationPlan> PlanAsync(Invocation call, SettingStore store, SettingSection section, CancellationToken cancellationToken)
+    private async Task<ConfigurationPlan> PlanAsync(Invocation call, SettingStore store, SettingSection section, CancellationToken cancellationToken)
     {
         StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
         SettingStore.RequireValid(stored.Snapshot);
@@ -102,7 +102,10 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         WarnOfLookalike(call, stored, section.Values.Keys.First());
         try
         {
-            await store.Writer.CheckAsync(plan, cancellationToken);
+            // Warn before the confirmation, unless the plan is not final yet.
+            IReadOnlyList<string> warnings = await store.Writer.CheckAsync(plan, cancellationToken);
+            if (!call.Get(_replaceShape))
+                store.Warn(warnings);
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.InvalidAcl)
         {

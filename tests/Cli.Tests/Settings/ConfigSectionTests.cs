@@ -1,9 +1,11 @@
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Tests.Settings;
 
 public sealed class ConfigSectionTests : IAsyncLifetime
 {
+    private const string Repeats = "repeats the section's name";
     private const string Stored = """{"Sales": {"Countries": ["NL", "BE", "IT"], "CountriesUrl": "u"}}""";
 
     private TestTool _tool = null!;
@@ -83,6 +85,40 @@ public sealed class ConfigSectionTests : IAsyncLifetime
         await ImportAsync();
 
         (await RunAsync("set Sales__Countries [1] --section")).Expect(ExitCodes.Success, "Only ':' separates sections.");
+    }
+
+    [Fact]
+    public async Task A_sections_own_export_warns_before_the_confirmation_and_is_stored_as_given()
+    {
+        await RunAsync("set Mail:Port 25");
+        string export = (await RunAsync("get Mail --json")).Output;
+
+        _tool.WithInput(export);
+        (await RunAsync("set Mail --section --file -")).Expect(ExitCodes.Declined, Repeats);
+        _tool.WithInput(export);
+        (await RunAsync("set Mail --section --file - --yes")).Expect(ExitCodes.Success, Repeats);
+
+        Assert.Equal(["Mail:Mail:Port=25"], (await RunAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("Mail", "Mail:mail:Port Mail:Mail:Host", true)]
+    [InlineData("Mail:Smtp", "Mail:Smtp:Mail:Smtp:Port", true)]
+    [InlineData("Mail:Smtp", "Mail:Smtp:Smtp:Port", true)]
+    [InlineData("Mail", "Mail:Mail:Port Mail:Host", false)]
+    [InlineData("Mail", "Mail:Mailbox:Port", false)]
+    [InlineData("Mail", "Mail", false)]
+    [InlineData("Mail", "", false)]
+    [InlineData("Matrix:0", "Matrix:0:0:0 Matrix:0:0:1", false)]
+    public async Task The_writer_warns_only_if_every_key_repeats_the_sections_name(string section, string keys, bool warns)
+    {
+        var writer = new ConfigurationWriter(_tool.Client, "/config");
+        await writer.SetAsync("Mail", "a value that the new shape replaces");
+        Dictionary<string, string?> values = keys.Split(' ', StringSplitOptions.RemoveEmptyEntries).ToDictionary(static key => key, static string? (_) => "1");
+
+        ConfigurationCommit commit = await writer.CommitAsync((await writer.ReadAsync()).PlanSetSection(section, values).ReplaceShape());
+
+        Assert.Equal(warns, commit.Warning?.Contains(Repeats, StringComparison.Ordinal) == true);
     }
 
     [Fact]

@@ -26,9 +26,7 @@ public sealed class ConfigurationPlan
         Dictionary<string, string?>? target,
         IEnumerable<ZnodePath> guarded)
     {
-        // Give the znodes a nonzero czxid, because a root with a default stat would be treated as a missing chroot.
-        Before = before;
-        After = ConfigurationSnapshot.From(before.Source, desired.Select(static pair => new Znode(pair.Key, pair.Value, new() { Czxid = 1 })));
+        (Before, After) = (before, before.SnapshotOf(desired));
 
         // If the stored data is already invalid, allow a znode edit whose result is still invalid, so that damaged znodes can be repaired
         // one at a time.
@@ -77,6 +75,9 @@ public sealed class ConfigurationPlan
 
     /// <summary>The history message to use if the caller has none.</summary>
     internal string? DefaultMessage { get; set; }
+
+    /// <summary>A warning about the caller's input, or null.</summary>
+    internal string? Warning { get; set; }
 
     /// <summary>The keys that the caller set, including those that already had their value.</summary>
     internal IEnumerable<string> Assigned { get; init; } = [];

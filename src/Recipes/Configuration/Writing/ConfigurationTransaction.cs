@@ -51,6 +51,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     private async Task<(ConfigurationCommit, List<TransactionStep>)> PrepareAsync(CancellationToken cancellationToken)
     {
         var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
+        if (plan.Warning is { } slip)
+            _warnings.Add(slip);
         if (KeyShapes.WarningOf(plan) is { } mixed)
             _warnings.Add(mixed);
         if (commit.Replaced.Count == 0)
@@ -185,7 +187,10 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                    || (step.Type == OpCode.SetData && !step.Data.Span.SequenceEqual(before[step.Path].Data.Span))
                select step.Path,
         ];
-        await tree.LoadAsync(changed.Where(before.ContainsKey), cancellationToken);
+
+        // The ACL of a new znode depends on its parent's.
+        IEnumerable<ZnodePath> needed = changed.Select(path => before.ContainsKey(path) || path.IsRoot ? path : path.Parent);
+        await tree.LoadAsync(needed.Where(before.ContainsKey), cancellationToken);
 
         Dictionary<ZnodePath, ZnodeContent> replaced = [];
         foreach (ZnodePath path in changed)

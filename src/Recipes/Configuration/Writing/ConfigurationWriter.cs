@@ -195,7 +195,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <returns>The new change.</returns>
     /// <exception cref="ArgumentException">The change is another writer's.</exception>
     /// <exception cref="CoordinationException">
-    /// The change failed. The code is <see cref="ErrorCode.BadVersion"/> if one of its znodes has changed since.
+    /// The change failed. The code is <see cref="ErrorCode.BadVersion"/> if one of its znodes or list elements has changed since.
     /// </exception>
     public Task<ConfigurationCommit> UndoAsync(ConfigurationCommit commit, string? message = null, CancellationToken cancellationToken = default)
     {
@@ -213,7 +213,9 @@ public sealed class ConfigurationWriter : IConfigurationWriter
                         throw ConfigurationTransaction.Failure(ErrorCode.BadVersion, step.Path);
                 }
 
-                return commit.Replaced.Count == 0 ? new(stored) : stored.PlanZnodes(commit.Replaced);
+                return commit.Replaced.Count == 0
+                    ? new(stored)
+                    : ListElements.PlanUndo(stored, commit.Replaced, commit.Plan.After, static _ => false);
             },
             message,
             cancellationToken);
@@ -273,7 +275,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <returns>The plan.</returns>
     /// <exception cref="InvalidDataException">The history is damaged.</exception>
     /// <exception cref="CoordinationException">
-    /// The revision is not a recorded change (<see cref="ErrorCode.NoNode"/>), one of its znodes has or may have changed since
+    /// The revision is not a recorded change (<see cref="ErrorCode.NoNode"/>), one of its znodes or list elements has or may have changed since
     /// (<see cref="ErrorCode.BadVersion"/>), or the client has no permission to read an old value.
     /// </exception>
     public async Task<ConfigurationPlan> PlanRevertAsync(long revision, CancellationToken cancellationToken = default)

@@ -12,6 +12,8 @@ internal static class KeySections
     public static bool IsAtOrUnder(string key, string? section) => section is null
         || (key.StartsWith(section, StringComparison.OrdinalIgnoreCase) && (key.Length == section.Length || key[section.Length] == Delimiter));
 
+    public static bool IsIndex(string name) => name.Length > 0 && name.All(char.IsAsciiDigit);
+
     /// <summary>Returns every section that contains one of the keys.</summary>
     public static HashSet<string> SectionsOf(IEnumerable<string> keys)
     {

@@ -1,11 +1,14 @@
+using Microsoft.Extensions.Configuration;
+
 namespace Coordination.Recipes;
 
-/// <summary>Finds keys that have both a value and children. Most readers of such a key ignore one of the two.</summary>
+/// <summary>Finds keys whose shape is probably not the one that applications read.</summary>
 internal static class KeyShapes
 {
     private const int MaxNamed = 10;
 
-    /// <summary>Returns a warning about such keys at or above those that a plan sets, or null if there are none.</summary>
+    /// <summary>Returns a warning about the keys with both a value and children, at or above those that a plan sets, or null.</summary>
+    /// <remarks>Most readers of such a key ignore one of the two.</remarks>
     public static string? WarningOf(ConfigurationPlan plan)
     {
         HashSet<string> assigned = AssignedBy(plan);
@@ -20,6 +23,19 @@ internal static class KeyShapes
         string more = mixed.Length > MaxNamed ? Invariant($" and {mixed.Length - MaxNamed} more") : "";
         return $"{names}{more} {(mixed.Length == 1 ? "has" : "have")} both a value and child keys, so applications may ignore this change. "
             + "To keep only what you set, use 'config set' or 'config import' with --replace-shape.";
+    }
+
+    /// <summary>Returns a warning if a section's new keys all start with its name again, as those of an export do, or null.</summary>
+    public static string? RepeatedNameWarningOf(string section, string[] keys)
+    {
+        string name = ConfigurationPath.GetSectionKey(section);
+        bool repeats = keys.Length > 0 && (AreUnder(section) || (!KeySections.IsIndex(name) && AreUnder(name)));
+        return repeats
+            ? $"Every key repeats the section's name, as in '{InstanceReport.Clean(keys[0])}', so applications may not find them. "
+                + "Leave that name out of the keys, or store an export with 'config import'."
+            : null;
+
+        bool AreUnder(string prefix) => Array.TrueForAll(keys, key => KeySections.IsAtOrUnder(key, $"{section}:{prefix}"));
     }
 
     /// <summary>Returns the keys that a plan leaves above or under those that it sets.</summary>

@@ -102,7 +102,7 @@ internal static class MovedValues
     {
         for (string? section = key; section is not null; section = ConfigurationPath.GetParentPath(section))
         {
-            if (IsIndex(ConfigurationPath.GetSectionKey(section)))
+            if (KeySections.IsIndex(ConfigurationPath.GetSectionKey(section)))
                 yield return section;
         }
     }
@@ -110,12 +110,10 @@ internal static class MovedValues
     /// <summary>An equal Boolean in another element is no evidence of a move.</summary>
     private static bool IsRecognizable(string? value) => !string.IsNullOrEmpty(value) && !bool.TryParse(value, out _);
 
-    private static bool IsIndex(string name) => name.Length > 0 && name.All(char.IsAsciiDigit);
-
     /// <summary>Returns a text that is equal for keys that differ only in their indexes.</summary>
     private static string ShapeOf(string key) => string.Join(
         KeySections.Delimiter,
-        key.Split(KeySections.Delimiter).Select(static name => IsIndex(name) ? "0" : name.ToUpperInvariant()));
+        key.Split(KeySections.Delimiter).Select(static name => KeySections.IsIndex(name) ? "0" : name.ToUpperInvariant()));
 
     private static CoordinationException Refusal(ZnodePath from, ZnodePath to) => new(
         ErrorCode.InvalidAcl,

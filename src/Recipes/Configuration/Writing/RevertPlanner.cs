@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Plans to undo one recorded change, if its znodes are still as it left them.</summary>
+/// <summary>Plans to undo one recorded change, if its znodes and list elements are still as it left them.</summary>
 /// <remarks>A record has only the data that it replaced. What a change wrote is therefore in the next record of the same znode, or still stored.</remarks>
 internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfiguration stored)
 {
@@ -34,12 +34,16 @@ internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfigur
             }
         }
 
-        ConfigurationPlan plan = stored.PlanZnodes(replaced);
+        ConfigurationPlan plan = ListElements.PlanUndo(stored, replaced, stored.SnapshotWith(written), IsUnknown);
         if (plan.After.Values.Keys.SelectMany(key => RivalsOf(key, plan)).ToArray() is [var rival, ..])
             throw Conflict(rival, Invariant($"was set after revision {change.Number}, and has a key that the revert would restore"));
 
         plan.DefaultMessage = Invariant($"Revert revision {change.Number}");
         return plan;
+
+        // The root holds a JSON document, and its children are not part of it.
+        bool IsUnknown(Znode znode) => gap is not null
+            && ((znode.Stat.Mzxid > zxid && !written.ContainsKey(znode.Path)) || (znode.Stat.Pzxid > zxid && znode.Path != stored.Root));
     }
 
     private static CoordinationException Conflict(ZnodePath path, string reason) =>

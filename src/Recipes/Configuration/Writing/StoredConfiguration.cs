@@ -83,7 +83,9 @@ public sealed class StoredConfiguration
         // A writer that adds a key rewrites its parent, so guard the znodes of sections too.
         IEnumerable<ZnodePath> guarded = Znodes.Keys.Where(path => Snapshot.GetKey(path) is { } key && IsInside(key))
             .Concat(ValidKeys().Keys.Where(IsInside).SelectMany(Snapshot.GetPaths));
-        return Plan(Merge(Copy(ValidKeys().Where(pair => !IsInside(pair.Key))), Copy(values)), [.. values.Keys], document: null, guarded);
+        ConfigurationPlan plan = Plan(Merge(Copy(ValidKeys().Where(pair => !IsInside(pair.Key))), Copy(values)), [.. values.Keys], document: null, guarded);
+        plan.Warning = KeyShapes.RepeatedNameWarningOf(section, [.. values.Keys]);
+        return plan;
 
         bool IsInside(string key) => KeySections.IsAtOrUnder(key, section);
     }
@@ -159,11 +161,23 @@ public sealed class StoredConfiguration
             return plan;
 
         IEnumerable<ZnodePath> guarded = plan.Steps.Select(static step => step.Path).Concat(plan.Assigned.SelectMany(Snapshot.GetPaths));
-        return Plan(Copy(plan.After.Values.Where(pair => !keys.Contains(pair.Key))), plan.Assigned, document: null, guarded);
+        ConfigurationPlan extended = Plan(Copy(plan.After.Values.Where(pair => !keys.Contains(pair.Key))), plan.Assigned, document: null, guarded);
+        extended.Warning = plan.Warning;
+        return extended;
     }
 
     /// <summary>Plans to restore the given znode contents. A znode to be deleted is emptied instead if it still has children.</summary>
-    internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents)
+    internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents, IEnumerable<ZnodePath>? guarded = null) =>
+        new(this, DataWith(contents), target: null, guarded ?? []) { Contents = contents };
+
+    /// <summary>Returns the keys that applications would read with the given znode contents.</summary>
+    internal ConfigurationSnapshot SnapshotWith(Dictionary<ZnodePath, ZnodeContent> contents) => SnapshotOf(DataWith(contents));
+
+    /// <summary>Gives the znodes a nonzero czxid, because a root with a default stat would be treated as a missing chroot.</summary>
+    internal ConfigurationSnapshot SnapshotOf(Dictionary<ZnodePath, ReadOnlyMemory<byte>> data) =>
+        ConfigurationSnapshot.From(Source, data.Select(static pair => new Znode(pair.Key, pair.Value, new() { Czxid = 1 })));
+
+    private Dictionary<ZnodePath, ReadOnlyMemory<byte>> DataWith(Dictionary<ZnodePath, ZnodeContent> contents)
     {
         Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired = CopyData();
         foreach ((ZnodePath path, ZnodeContent content) in contents)
@@ -185,7 +199,7 @@ public sealed class StoredConfiguration
                 parent = parent.Parent;
         }
 
-        return new(this, desired, target: null, guarded: []) { Contents = contents };
+        return desired;
     }
 
     private static Dictionary<string, string?> Copy(IEnumerable<KeyValuePair<string, string?>> keys) => new(keys, StringComparer.OrdinalIgnoreCase);
