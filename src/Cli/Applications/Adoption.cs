@@ -35,6 +35,8 @@ internal sealed class Adoption
 
     public bool CanReset => _creators.Count > 0;
 
+    public IEnumerable<ZnodePath> Resettable => _creators.Select(static znode => znode.Path);
+
     public string RootChange =>
         $"{_root} already exists. It will admit {Identity.Describe(_admitted)}. {DescribeLosers(_before)} To keep a client, pass --share-with. "
         + "Configuration revisions that have more readers than their keys are purged.";

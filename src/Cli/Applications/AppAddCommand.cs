@@ -47,7 +47,11 @@ internal sealed class AppAddCommand : CliCommand
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
         bool isNew = admin.Roster.FindApplication(name) is null;
         RegisteredApplication application = Compose(call, admin.Roster);
-        var znodes = new ApplicationZnodes(admin, application) { Guests = Identity.Parse(call, call.Get(_guests)) };
+        var znodes = new ApplicationZnodes(admin, application)
+        {
+            Guests = Identity.Parse(call, call.Get(_guests)),
+            NamedIdentities = Identity.Parse(call, call.Get(_identities)),
+        };
         znodes.RequireSeparate();
         var defaults = new ClientFiles(folder, folder.ApplicationFile(name));
         var stored = new StoredAddresses(defaults);

@@ -1,3 +1,4 @@
+using Coordination.Cli.Znodes;
 using Coordination.Protocol;
 using Coordination.Recipes;
 
@@ -11,6 +12,7 @@ internal sealed class ApplicationPlan
     private readonly SharedZnodes _shared;
     private readonly RegisteredApplication? _known;
     private readonly List<string> _consequences = [];
+    private readonly List<string> _warnings = [];
     private Adoption? _adoption;
     private bool _resetsAcls;
 
@@ -35,6 +37,7 @@ internal sealed class ApplicationPlan
         foreach (ServiceAdoption service in znodes.NewServices())
             plan._consequences.AddRange(await service.PlanAsync(cancellationToken));
         plan.PlanIdentities();
+        await plan.CheckOwnAclsAsync(cancellationToken);
         return plan;
     }
 
@@ -64,7 +67,7 @@ internal sealed class ApplicationPlan
             await _adoption.ResetAsync(cancellationToken);
 
         IReadOnlyList<string> purged = await ConfigurationWriter.PurgeExposedHistoryAsync(_admin.Client, Application.Root, cancellationToken);
-        foreach (string warning in purged.Concat(_adoption?.Warnings(_resetsAcls) ?? []))
+        foreach (string warning in purged.Concat(_adoption?.Warnings(_resetsAcls) ?? []).Concat(_warnings))
             call.Output.Warning(warning);
         await SharedZnodes.WarnOfAccessAsync(
             call, _admin, Application with { Identities = [.. Application.Identities, .. RemovedIdentities] }, cancellationToken);
@@ -91,5 +94,19 @@ internal sealed class ApplicationPlan
         _consequences.AddRange(_admin.Roster.DescribeRetired(Application.Identities.Except(_known?.Identities ?? [], StringComparer.Ordinal)));
         if (RemovedIdentities is [_, ..] removed)
             _consequences.Add($"Access ends at once for {Identity.Describe(removed)}, also in running instances.");
+    }
+
+    private async Task CheckOwnAclsAsync(CancellationToken cancellationToken)
+    {
+        string[] added = [.. _znodes.NamedIdentities.Intersect(Application.Identities, StringComparer.Ordinal)];
+        if (_known is null || (RemovedIdentities is [] && (added is [] || Application.Identities.Count == 1)))
+            return;
+
+        // For a known application, only --reset-acls plans an adoption.
+        List<WalkedZnode> tree = await _admin.Acls.ReadTreeAsync(Application.Root, cancellationToken);
+        var acls = new OwnAcls(tree.ExceptBy(_adoption?.Resettable ?? [], static znode => znode.Path));
+        _warnings.AddRange(added.Select(identity => acls.DescribeAdded(identity, Application.Identities)).OfType<string>());
+        if (acls.DescribeRemoved(RemovedIdentities, Application.Identities) is { } loss)
+            _consequences.Add(loss);
     }
 }

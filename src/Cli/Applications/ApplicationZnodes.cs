@@ -14,6 +14,9 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
     /// <summary>The identities of other clients that may use the root.</summary>
     public IReadOnlyList<string> Guests { get; init; } = [];
 
+    /// <summary>The identities that the command adds, or repeats.</summary>
+    public IReadOnlyList<string> NamedIdentities { get; init; } = [];
+
     public IReadOnlyList<Acl> RootAcl => AclEditor.Merge(
     [
         .. admin.Own, .. admin.Roster.GrantRoot(application), .. Guests.Select(static guest => Identity.Grant(guest, Permissions.All)),
