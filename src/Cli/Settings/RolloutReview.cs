@@ -55,19 +55,17 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
 
     private async Task<int> HandleRejectionAsync(string summary, IReadOnlyList<ConfigurationInstance> instances, CancellationToken cancellationToken)
     {
-        long? lastGood = instances.Where(static instance => instance.State == RolloutState.Rejected).Min(static instance => instance.LastGoodZxid);
-        if (lastGood is null && commit.Revision > 1)
+        ConfigurationInstance[] rejecting = [.. instances.Where(static instance => instance.State == RolloutState.Rejected)];
+        string? earlier = UndoAdvice.ForEarlierRejection(commit, rejecting);
+        if (earlier is null && commit.Revision > 1 && Array.TrueForAll(rejecting, static instance => instance.LastGoodZxid is null))
             call.Output.Note("No instance knows the last good revision. If an earlier change was rejected too, choose one from 'config history'.");
-
-        var advice = new UndoAdvice(call, store);
-        Task<string?> AdviseOnEarlierAsync() => advice.ForEarlierChangeAsync(commit, lastGood, cancellationToken);
 
         string consequence = $"{new RootStatus(store.Writer.Root, instances).DescribeEffect()} A new instance can fail to start without a fallback file.";
         if (commit.Changes.Count == 0)
-            return Report(ExitCodes.CheckFailed, $"{summary} {consequence} {await AdviseOnEarlierAsync()}".TrimEnd());
-        if (!undoIfRejected && !await OfferUndoAsync(consequence, cancellationToken))
+            return Report(ExitCodes.CheckFailed, $"{summary} {consequence} {earlier}");
+        if (!undoIfRejected && (earlier is not null || !await OfferUndoAsync(consequence, cancellationToken)))
         {
-            string remedy = await AdviseOnEarlierAsync() ?? await advice.ForRevisionAsync(commit.Revision, cancellationToken);
+            string remedy = earlier ?? await new UndoAdvice(call, store).ForRevisionAsync(commit.Revision, cancellationToken);
             return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {consequence} {remedy}");
         }
 
@@ -81,8 +79,6 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
             throw new CliException(CliException.CodeOf(e), $"{summary} The change is stored, and its rollback failed. {e.Message}", e);
         }
 
-        // Without a revision to compare with, the undo itself could be taken for an earlier change.
-        string? earlier = commit.Revision is null ? null : await AdviseOnEarlierAsync();
         throw new CliException(ExitCodes.CheckFailed, $"{summary} The change was rolled back. {earlier}".TrimEnd());
     }
 

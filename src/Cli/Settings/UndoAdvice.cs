@@ -7,18 +7,19 @@ namespace Coordination.Cli.Settings;
 /// <summary>Chooses the command that undoes a rejected change and as little else as possible.</summary>
 internal sealed class UndoAdvice(Invocation call, SettingStore store)
 {
-    /// <summary>Advises on the first change after the last good zxid. Returns null unless that change is known to precede the commit.</summary>
-    public async Task<string?> ForEarlierChangeAsync(ConfigurationCommit commit, long? lastGood, CancellationToken cancellationToken)
+    /// <summary>Returns null unless a rejection is known to precede the commit. Its cause can be in any root, so no revision is named.</summary>
+    public static string? ForEarlierRejection(ConfigurationCommit commit, ConfigurationInstance[] rejecting)
     {
-        IReadOnlyList<ConfigurationRevision> history = await TryAsync(() => store.Writer.GetHistoryAsync(cancellationToken)) ?? [];
-        if (history.LastOrDefault(revision => revision.Zxid > lastGood) is not { } first || first.Number >= commit.Revision)
+        // An instance can report late, for example when it first reads the invalid options.
+        bool isEarlier = commit.Changes.Count == 0
+            || Array.Exists(rejecting, instance => instance.RejectedBefore || instance.LastGoodZxid < commit.Plan.Before.Zxid);
+        if (!isEarlier)
             return null;
 
-        // The cause can also be a write that has no record, or whose record has been deleted.
-        ConfigurationRevision previous = history.First(revision => revision.Number < first.Number);
-        string doubt = previous.Kind == ConfigurationRevisionKind.Change || previous.Number == 0 ? "" : ", or with an earlier write that is not in the history";
-        return Invariant($"The rejection began with revision {first.Number} ({ZnodeOptions.Some([.. first.Keys])}){doubt}. ")
-            + await ForRevisionAsync(first.Number, cancellationToken);
+        string[] options = [.. rejecting.SelectMany(static instance => instance.HeldBack).Distinct(StringComparer.Ordinal)];
+        string owners = options is [] ? "" : $" of {ZnodeOptions.Some(options)}";
+        return "The rejection began before this change, so undoing the change does not end it. "
+            + $"To find the invalid keys{owners}, use 'config history' on each root that the application reads.";
     }
 
     public async Task<string> ForRevisionAsync(long? revision, CancellationToken cancellationToken)

@@ -6,15 +6,21 @@ namespace Coordination.Cli.Tests.Settings;
 public sealed class ConfigApplicationTests : IAsyncLifetime
 {
     private TestTool _tool = null!;
+    private CommitPause _pause = null!;
 
     public async ValueTask InitializeAsync()
     {
         _tool = await TestTool.StartAsync();
+        _pause = new(_tool);
         await _tool.Client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/orders"}""");
         await _tool.Client.CreateAsync("/orders");
     }
 
-    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _pause.DisposeAsync();
+        await _tool.DisposeAsync();
+    }
 
     [Fact]
     public async Task A_change_without_the_app_option_is_refused_unless_the_root_exists_or_is_named()
@@ -59,12 +65,11 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     [InlineData("rollback 0")]
     public async Task A_rejected_change_warns_by_default_with_an_undo_command_that_works(string change)
     {
-        await File.WriteAllTextAsync(_tool.Directory.Combine("c.json"), $$"""{"server": "{{_tool.Server.ConnectionString}}"}""");
+        await File.WriteAllTextAsync(_tool.Directory.Combine("c.json"), $$"""{"server": "{{_pause.ConnectionString}}"}""");
         await RunAsync("set Vat 19 --app orders");
-        await ReportAsync("Vat is wrong.");
         _tool.WithInput("""{"Vat": "21%"}""");
 
-        CommandResult result = await RunAsync($"{change} --app orders --context c.json");
+        CommandResult result = await RunRejectedAsync($"{change} --app orders --context c.json");
 
         result.Expect(ExitCodes.Success, "warning: 0 applied, 1 rejected: Vat is wrong.").Expect(ExitCodes.Success, "can fail to start");
         string undo = result.Error.Split("run: coordination config ")[1].Trim();
@@ -81,10 +86,9 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     public async Task A_terminal_offers_to_undo_a_rejected_change(string answer, string options, int exitCode, string value)
     {
         await RunAsync("set Vat 19 --app orders");
-        await ReportAsync("Vat is wrong.");
         _tool.WithInput(answer).IsTerminal = true;
 
-        (await RunAsync($"set Vat 21% --app orders{options}")).Expect(exitCode);
+        (await RunRejectedAsync($"set Vat 21% --app orders{options}")).Expect(exitCode);
 
         Assert.Equal([value], (await RunAsync("get Vat --app orders")).Lines);
     }
@@ -93,7 +97,7 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     public async Task A_change_and_the_status_show_the_warnings_of_the_instances()
     {
         const string Warning = "warning: Vatt matches no property. (orders on h/1)";
-        await ReportAsync(rejection: null, new { key = "Vatt", message = "Vatt matches no property." });
+        await ReportAsync(rejection: null, warnings: [new { key = "Vatt", message = "Vatt matches no property." }]);
 
         (await RunAsync("set Vatt 21 --app orders")).Expect(ExitCodes.Success, Warning).Expect(ExitCodes.Success, "1 applied (1 with warnings)");
         (await RunAsync("status --app orders")).Expect(ExitCodes.Success, Warning);
@@ -116,36 +120,51 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("")]
-    [InlineData(" --wait 10s --rollback-if-rejected")]
-    public async Task After_two_rejected_values_the_printed_command_restores_the_last_good_revision(string options)
+    [InlineData("", ExitCodes.Success, "22%")]
+    [InlineData(" --wait 10s --rollback-if-rejected", ExitCodes.CheckFailed, "21%")]
+    public async Task After_an_earlier_rejection_only_the_rollback_option_undoes_a_change(string options, int exitCode, string value)
     {
-        await RunAsync("set Vat 7 --app orders");
         await RunAsync("set Vat 19 --app orders");
-        await ReportAsync("Vat is wrong.");
-        await RunAsync("set Vat 21% --app orders");
+        await RunRejectedAsync("set Vat 21% --app orders");
+        _tool.WithInput("y\n").IsTerminal = true;
 
         CommandResult result = await RunAsync($"set Vat 22% --app orders{options}");
 
-        Assert.DoesNotContain("config history", result.Error, StringComparison.Ordinal);
-        (await RunAsync(result.Error.Split("run: coordination config ")[1].Trim())).Expect(ExitCodes.Success);
-        Assert.Equal("19", (await RunAsync("get Vat --app orders")).Output);
+        Assert.DoesNotContain("run: coordination", result.Expect(exitCode, "began before this change").Error, StringComparison.Ordinal);
+        Assert.Equal([value], (await RunAsync("get Vat --app orders")).Lines);
+    }
+
+    [Fact]
+    public async Task A_change_is_not_blamed_if_the_instance_reports_late_that_an_earlier_one_was_invalid()
+    {
+        await RunAsync("set Vat 19 --app orders");
+        await RunAsync("set Fee 4% --app orders");
+
+        CommandResult result = await RunRejectedAsync("set Name shop --app orders");
+
+        Assert.DoesNotContain("run: coordination", result.Expect(ExitCodes.Success, "began before this change").Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_rejection_points_to_the_history_if_no_instance_knows_a_good_revision()
     {
-        await ReportAsync("Vat is wrong.");
-        await RunAsync("set Vat 21% --app orders");
+        await RunAsync("set Fee 4% --app orders");
 
-        (await RunAsync("set Vat 22% --app orders")).Expect(ExitCodes.Success, "choose one from 'config history'");
+        (await RunRejectedAsync("set Vat 22% --app orders")).Expect(ExitCodes.Success, "choose one from 'config history'");
+    }
+
+    /// <summary>Runs a change that a simulated instance rejects. Its last good configuration is that of the previous write of Vat.</summary>
+    private async Task<CommandResult> RunRejectedAsync(string command)
+    {
+        long? lastGoodZxid = (await _tool.Client.ExistsAsync("/orders/config/Vat"))?.Mzxid;
+        await ReportAsync(rejection: null);
+        return await _pause.RunAsync(["config", .. command.Split(' ')], () => ReportAsync("Vat is wrong.", lastGoodZxid));
     }
 
     /// <summary>Writes the report of a simulated instance that has processed every change.</summary>
-    private async Task ReportAsync(string? rejection, params object[] warnings)
+    private async Task ReportAsync(string? rejection, long? lastGoodZxid = null, object[]? warnings = null)
     {
         Dictionary<string, long> zxids = new() { ["/"] = long.MaxValue };
-        long? lastGoodZxid = (await _tool.Client.ExistsAsync("/orders/config/Vat"))?.Mzxid;
         string[] notChecked = ["Policy"];
         await _tool.Client.CreateOrSetAsync(
             "/orders/:config-status/%2Fconfig/1",

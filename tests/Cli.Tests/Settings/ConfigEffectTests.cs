@@ -74,27 +74,81 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     {
         await SucceedAsync("set Tenants:Max 1");
         using IHost host = Build(static builder => builder.AddLiveOptions<Tenants>("Tenants").AddLiveOptions<Billing>("Billing"));
-        (await RunAsync($"set Tenants:Max many {Wait}")).Expect(ExitCodes.CheckFailed);
 
-        CommandResult result = await RunAsync($"set Billing:Fee 4 {Wait}");
+        CommandResult result = await RunAsync($"set Tenants:Max many {Wait}");
 
         result.Expect(ExitCodes.CheckFailed, "only these options: Tenants. All their other options").Expect(ExitCodes.CheckFailed, "config revert 2 ");
+        ExpectEarlierRejection(await RunAsync($"set Billing:Fee 4 {Wait}"), "Tenants");
         Assert.Equal(4, host.Services.GetRequiredService<IOptionsMonitor<Billing>>().CurrentValue.Fee);
         await SucceedAsync($"{result.Error.Split("run: coordination config ")[1].Trim()} {Wait}");
         Assert.Equal(["Billing:Fee=4", "Tenants:Max=1"], (await RunAsync("get")).Lines);
     }
 
     [Fact]
-    public async Task A_rejection_of_the_whole_update_claims_no_effect_and_a_rollback_is_advised_with_its_size()
+    public async Task A_rejection_of_the_whole_update_claims_no_effect()
     {
         await SucceedAsync("set Tenants:Max 1");
         using IHost host = Build(static builder => builder.AddLiveOptions<Tenants>("Tenants"));
-        await RunAsync($"set Tenants:Max many {Wait}");
 
         CommandResult result = await RunAsync($"set Tenants:Max refused {Wait}");
 
-        result.Expect(ExitCodes.CheckFailed, "undoes 2 changes").Expect(ExitCodes.CheckFailed, "config rollback 1 ");
-        Assert.DoesNotContain("took the change", result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("took the change", result.Expect(ExitCodes.CheckFailed, "config revert 2 ").Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_typo_in_another_root_is_not_blamed_on_valid_changes()
+    {
+        await SucceedAsync("set Billing:Fee 1", "set Billing:Days 1 --root /runtime");
+        using IHost host = Build(static builder => AddRuntime(builder).AddLiveOptions<Billing>("Billing"));
+        await SucceedAsync($"set Billing:Fee 2 {Wait}");
+        (await RunAsync($"set Billing:Days many --root /runtime {Wait}")).Expect(ExitCodes.CheckFailed, "config revert 2 --root /runtime");
+        await Eventually.HoldsAsync(
+            async () => (await RunAsync("status")).Error.Contains("1 rejected", StringComparison.Ordinal), static () => "/config is not rejected.");
+
+        ExpectEarlierRejection(await RunAsync($"set Billing:Fee 3 {Wait}"), "Billing");
+        ExpectEarlierRejection(await RunAsync($"set Billing:Fee 4 {Wait}"), "Billing");
+    }
+
+    [Fact]
+    public async Task A_corrected_typo_is_not_blamed_and_a_new_one_after_the_last_correction_is()
+    {
+        await SucceedAsync("set Tenants:Max 1");
+        using IHost host = Build(static builder => builder.AddLiveOptions<Tenants>("Tenants").AddLiveOptions<Billing>("Billing"));
+        (await RunAsync($"set Tenants:Max many {Wait}")).Expect(ExitCodes.CheckFailed);
+        (await RunAsync($"set Billing:Fee much {Wait}")).Expect(ExitCodes.CheckFailed);
+
+        ExpectEarlierRejection(await RunAsync($"set Tenants:Max 2 {Wait}"), "Billing");
+        ExpectEarlierRejection(await RunAsync($"set Tenants:Max 2 {Wait}"), "Billing");
+
+        await SucceedAsync($"set Billing:Fee 2 {Wait}");
+        await _tool.Client.CreateOrSetAsync("/config/Other", "1");
+        await SucceedAsync($"set Other 1 {Wait}");
+        (await RunAsync($"set Billing:Fee much {Wait}")).Expect(ExitCodes.CheckFailed, "config revert 7 ");
+    }
+
+    [Fact]
+    public async Task Turning_off_a_flag_warns_while_an_earlier_source_gives_it_a_filter()
+    {
+        const string Filter = """{"EnabledFor":[{"Name":"Percentage","Parameters":{"Value":100}}]}""";
+        await SucceedAsync(
+            $"set FeatureManagement:Beta {Filter} --section", "set FeatureManagement:Plain true", "set FeatureManagement:Later false",
+            $"set FeatureManagement:Later {Filter} --section --root /runtime");
+        using IHost host = Build(static builder => AddRuntime(builder).Services.AddFeatureManagement());
+        IFeatureManager flags = host.Services.GetRequiredService<IFeatureManager>();
+        await ExpectNoWarningAsync("set FeatureManagement:Plain false --root /runtime");
+        await ExpectNoWarningAsync("set FeatureManagement:Beta true --root /runtime");
+        await ExpectNoWarningAsync("set Other 1");
+
+        CommandResult result = await RunAsync($"set FeatureManagement:Beta False --root /runtime {Wait}");
+
+        result.Expect(ExitCodes.Success, "'FeatureManagement:Beta' does not turn the flag off").Expect(ExitCodes.Success, "for /config.");
+        Assert.True(await flags.IsEnabledAsync("Beta"));
+        await ExpectNoWarningAsync("set FeatureManagement:Beta false --replace-shape --yes");
+        await ExpectNoWarningAsync("set Other 2 --root /runtime");
+        Assert.False(await flags.IsEnabledAsync("Beta"));
+
+        async Task ExpectNoWarningAsync(string command) =>
+            Assert.DoesNotContain("flag off", (await RunAsync($"{command} {Wait}")).Expect(ExitCodes.Success).Error, StringComparison.Ordinal);
     }
 
     /// <summary>A step that starts with a slash is another client's write, or without a value its deletion.</summary>
@@ -153,6 +207,15 @@ public sealed class ConfigEffectTests : IAsyncLifetime
             .Select(static line => line[..1] + (line.Contains("(possible match)", StringComparison.Ordinal) ? "?" : "")));
     }
 
+    private static void ExpectEarlierRejection(CommandResult result, string options)
+    {
+        result.Expect(ExitCodes.CheckFailed, "began before this change").Expect(ExitCodes.CheckFailed, $"keys of {options}, use 'config history'");
+        Assert.DoesNotMatch("config (revert|rollback)|with revision", result.Error);
+    }
+
+    private static ICoordinationBuilder AddRuntime(ICoordinationBuilder builder) =>
+        builder.AddConfiguration("/runtime", static source => source.ConnectTimeout = Hang.Limit);
+
     private IHost Build(Action<ICoordinationBuilder> add)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
@@ -180,5 +243,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     public sealed class Billing
     {
         public int Fee { get; set; }
+
+        public int Days { get; set; }
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Settings;
 
@@ -139,14 +140,34 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     [Fact]
     public async Task Suggested_undo_command_keeps_all_options_and_rollback_reports_how_many_changes_it_undoes()
     {
-        await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/ann's $app,eu", "It is wrong.");
+        await using var pause = new CommitPause(_tool);
         string[] source = ["--application", "ann's $app", "--profile", "test,eu"];
 
-        (await RunAsync(["set", "Vat", "21", "--wait", "10s", .. source])).Expect(
+        CommandResult rejected = await pause.RunAsync(
+            ["config", "set", "Vat", "21", "--wait", "10s", .. source],
+            () => ReportAsync("orders", ConfigurationLayout.SpringCloud, "/ann's $app,eu", "It is wrong."));
+
+        rejected.Expect(
             ExitCodes.CheckFailed, @"config revert 1 --root /config --layout spring --application 'ann'\''s $app' --profile test --profile eu");
         await ConfigAsync(["set", "Vat", "22", .. source]);
 
         (await RunAsync(["rollback", "0", .. source])).Expect(ExitCodes.Success, "undoes all 2 changes after revision 0");
+    }
+
+    [Fact]
+    public async Task A_rollback_is_advised_with_its_size_if_the_rejected_key_has_changed_again()
+    {
+        await ConfigAsync("set", "Vat", "19");
+        await using var pause = new CommitPause(_tool);
+
+        CommandResult result = await pause.RunAsync(["config", "set", "Fee", "4%", "--wait", "10s"], async () =>
+        {
+            await Eventually.HoldsAsync(async () => await _tool.Client.ExistsAsync("/config/Fee") is not null, static () => "The key is not stored.");
+            await new ConfigurationWriter(_tool.Client, "/config").SetAsync("Fee", "5%");
+            await ReportAsync("orders", ConfigurationLayout.KeyPerZnode, "/", "It is wrong.");
+        });
+
+        result.Expect(ExitCodes.CheckFailed, "undoes 2 changes").Expect(ExitCodes.CheckFailed, "config rollback 1 ");
     }
 
     [Fact]

@@ -61,7 +61,7 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
             .. ofSetup.Distinct(),
             .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
             .. provider.Lists?.Warnings(stored) ?? [],
-            .. SourceConflicts.Find(stored, guards.Configuration!).Concat(ofBinding)
+            .. SourceConflicts.Find(provider, stored, guards.Configuration!).Concat(ofBinding)
                 .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
                 .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase),
             .. guards.Frozen.SelectMany(options => options.Warnings(provider, guards.Configuration!)),

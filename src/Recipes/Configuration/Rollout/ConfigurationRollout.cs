@@ -120,7 +120,9 @@ public sealed class ConfigurationRollout
             }
         }
 
+        HashSet<string> rejecting = new(from entry in _before where entry.Report?.Rejection is not null select entry.Path.Name, StringComparer.Ordinal);
         return [.. WithKeyDetails(results, target)
+            .Select(instance => instance with { RejectedBefore = rejecting.Contains(instance.Id) })
             .OrderBy(static instance => instance.Application, StringComparer.Ordinal)
             .ThenBy(static instance => instance.Host, StringComparer.Ordinal)
             .ThenBy(static instance => instance.ProcessId)];
