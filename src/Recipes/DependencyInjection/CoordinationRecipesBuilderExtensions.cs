@@ -76,11 +76,11 @@ public static class CoordinationRecipesBuilderExtensions
         return builder;
     }
 
-    /// <summary>Adds a health check for the client's elected services and partitions, unless a check with the same name is registered.</summary>
-    /// <remarks>The check fails while such work keeps failing on this instance, after three exceptions in a row. It sends no request.</remarks>
+    /// <summary>Adds a health check for the client's elected services, partitions and jobs, unless a check with the same name is registered.</summary>
+    /// <remarks>The check fails while such work keeps failing on this instance, after three failures in a row. It sends no request.</remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="name">The name of the check. The default is <c>background-work</c>, or <c>key:background-work</c> for a keyed client.</param>
-    /// <param name="failureStatus">The status to report when the check fails.</param>
+    /// <param name="failureStatus">The status to report when the check fails. A failing job is never worse than <c>Degraded</c>.</param>
     /// <param name="tags">Optional tags for filtering health checks.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     public static ICoordinationBuilder AddBackgroundWorkHealthCheck(
@@ -93,9 +93,16 @@ public static class CoordinationRecipesBuilderExtensions
         builder.Services.Configure<HealthCheckServiceOptions>(options =>
         {
             if (options.Registrations.All(check => check.Name != unique))
-                options.Registrations.Add(new(unique, services => new BackgroundWorkHealthCheck(services.Recipes(key).Client), failureStatus, tags));
+                options.Registrations.Add(new(unique, Check, failureStatus, tags));
         });
         return builder;
+
+        IHealthCheck Check(IServiceProvider services)
+        {
+            RecipeContext context = services.Recipes(key);
+            return new BackgroundWorkHealthCheck(
+                context.Client, [.. services.GetAllIfMarked<JobRunner>().Where(runner => ReferenceEquals(runner.Context, context))]);
+        }
     }
 
     /// <summary>Returns the name of a builder's options: its service key as text, or the default name if it has no key.</summary>

@@ -18,6 +18,8 @@ internal sealed class JobExecutor(
     private readonly IHostApplicationLifetime? _lifetime = services.GetService<IHostApplicationLifetime>();
     private readonly TimeSpan _gracePeriod = options.GracePeriodIn(JobHost.ShutdownTimeoutOf(services));
 
+    public JobFailures Failures { get; } = new();
+
     private string Name => store.Path.Name;
 
     /// <param name="record">The record in which the attempt was started.</param>
@@ -40,6 +42,13 @@ internal sealed class JobExecutor(
         if (error is not null)
             context.Logger.JobFailed(Name, run.ScheduledTime, error);
 
+        Failures.Observe(record);
+        bool hasFailed = outcome == ScheduledJobOutcome.Failed && reason != JobRecord.Canceled;
+        if (hasFailed)
+            Failures.Failed(Name, run, reason is null ? error!.GetType() : typeof(TimeoutException));
+        else if (outcome == ScheduledJobOutcome.Succeeded)
+            Failures.Succeeded();
+
         bool isRecorded = false;
         try
         {
@@ -56,7 +65,7 @@ internal sealed class JobExecutor(
             Stop(activity);
         }
 
-        return outcome == ScheduledJobOutcome.Failed && reason != JobRecord.Canceled;
+        return hasFailed && isRecorded;
     }
 
     /// <summary>Adds the innermost cause, because an outer message often only says to look there.</summary>

@@ -86,6 +86,28 @@ internal sealed class JobRunner
         }
     }
 
+    /// <summary>Describes the job if it keeps failing on this instance and is not paused. Otherwise, returns null.</summary>
+    public string? DescribeFailure()
+    {
+        if (_executor.Failures.Reported is null)
+            return null;
+
+        JobRecord? record = null;
+        try
+        {
+            record = _watch.View?.ReadRecord();
+        }
+        catch (InvalidDataException)
+        {
+            // A damaged record proves no recovery.
+        }
+
+        _executor.Failures.Observe(record);
+        return record is not { Paused: true } && _executor.Failures.Reported is { } failure
+            ? Invariant($"The job {failure.Name} has been failing since {failure.Since:u} ({failure.Exception}).")
+            : null;
+    }
+
     private async Task RunAsync(CancellationToken stopping)
     {
         // Start a new trace for each run, instead of joining the trace of the host's startup.
@@ -152,6 +174,7 @@ internal sealed class JobRunner
             return false;
 
         JobRecord? record = view.ReadRecord();
+        _executor.Failures.Observe(record);
         WarnIfAhead(record);
         bool wasStandingBy = _isStandingBy;
         _isStandingBy = !_rules.MayRun(record, view.Instances);

@@ -1,16 +1,19 @@
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 using static Coordination.Recipes.Tests.JobApplication;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>After its own failure, an instance lets the others try first.</summary>
+/// <summary>After its own failure, an instance lets the others try first. After three, its health check reports the job.</summary>
 public sealed class FailingInstanceTests : IAsyncLifetime
 {
     private readonly FakeTimeProvider _serverClock = new(Start.AddHours(2).AddMilliseconds(-1));
-    private readonly JobApplication _app = new();
+    private readonly JobApplication _app = new() { ChecksBackgroundWork = true };
     private EmbeddedServer _server = null!;
     private CoordinationClient _failing = null!;
     private CoordinationClient _other = null!;
@@ -136,9 +139,70 @@ public sealed class FailingInstanceTests : IAsyncLifetime
         Assert.Equal(TimeSpan.Zero, own.HeadStartOfOthers([own.InstanceName, RulesOf(seconds: 30).InstanceName], Start));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Three_failures_degrade_the_instance_until_the_job_succeeds_on_any_instance(bool isElsewhere)
+    {
+        IHost host = await StartAsync(_failing, new EagerClock());
+        for (int i = 0; i < 3; i++)
+            await FailAsync(await TriggerAsync());
+
+        HealthReportEntry health = await CheckAsync(host);
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Matches(@"^The job report has been failing since [-0-9 :]+Z \(System\.IO\.IOException\)\.$", health.Description);
+
+        if (isElsewhere)
+        {
+            await StartAsync(_other, TimeProvider.System);
+            await UntilAsync(_failing, static job => job.Instances == 2);
+        }
+
+        JobAttempt next = await TriggerAsync();
+        Assert.Same(isElsewhere ? _other : _failing, next.Client);
+        Assert.Equal(HealthStatus.Degraded, (await CheckAsync(host)).Status);
+        next.End.SetResult();
+        await UntilCheckAsync(host, HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task A_failing_job_is_not_reported_while_it_is_paused()
+    {
+        IHost host = await StartAsync(_failing, new EagerClock());
+        for (int i = 0; i < 3; i++)
+            await FailAsync(await TriggerAsync());
+        Assert.Equal(HealthStatus.Degraded, (await CheckAsync(host)).Status);
+
+        await new ScheduledJobManager(_other).PauseAsync(Name);
+        await UntilCheckAsync(host, HealthStatus.Healthy);
+
+        await new ScheduledJobManager(_other).ResumeAsync(Name);
+        await UntilCheckAsync(host, HealthStatus.Degraded);
+    }
+
+    [Fact]
+    public async Task A_job_that_fails_twice_before_each_success_stays_healthy()
+    {
+        IHost host = await StartAsync(_failing, new EagerClock());
+        for (int i = 0; i < 4; i++)
+        {
+            await FailAsync(await TriggerAsync());
+            await FailAsync(await TriggerAsync());
+            Assert.Equal(HealthStatus.Healthy, (await CheckAsync(host)).Status);
+            await new ScheduledJobManager(_other).TriggerAsync(Name);
+            await _app.CompleteNextAsync();
+        }
+    }
+
+    private static async Task<HealthReportEntry> CheckAsync(IHost host) =>
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["background-work"];
+
+    private static Task UntilCheckAsync(IHost host, HealthStatus status) =>
+        RecipeFixture.UntilAsync(async () => (await CheckAsync(host)).Status == status, $"the check is {status}");
+
     private static JobRules RulesOf(int seconds) => new(JobSchedule.Every(TimeSpan.FromSeconds(seconds)), skipsMissedRuns: false, "web");
 
-    private async Task StartAsync(CoordinationClient client, TimeProvider localClock, string cron = "@manual", int retries = 0) =>
+    private async Task<IHost> StartAsync(CoordinationClient client, TimeProvider localClock, string cron = "@manual", int retries = 0) =>
         await _app.StartAsync(
             client, cron, options => (options.TimeProvider, options.MaxRetries, options.RetryDelay) = (null, retries, TimeSpan.Zero), localClock);
 

@@ -36,6 +36,9 @@ internal sealed class JobApplication : IAsyncDisposable
 
     public FakeLogCollector Log { get; } = new();
 
+    /// <summary>Whether the hosts have the check <c>background-work</c>, with the failure status <c>Unhealthy</c>.</summary>
+    public bool ChecksBackgroundWork { get; init; }
+
     /// <summary>The number of started attempts that the test has not yet dequeued.</summary>
     public int Waiting => _attempts.Reader.Count;
 
@@ -64,6 +67,8 @@ internal sealed class JobApplication : IAsyncDisposable
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromSeconds(50));
         Action<ScheduledJobOptions> defaults = options => (options.TimeProvider, options.GracePeriod) = (Time, TimeSpan.Zero);
         new Builder(builder.Services).AddScheduledJobsHealthCheck().AddScheduledJob(Name, cron, RunAsync, defaults + configure);
+        if (ChecksBackgroundWork)
+            new Builder(builder.Services).AddBackgroundWorkHealthCheck(failureStatus: HealthStatus.Unhealthy);
         IHost host = builder.Build();
         _hosts.Add(host);
         await host.StartAsync();
