@@ -17,8 +17,11 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     /// <summary>The name under which a partitioner reports that it cannot join its group, or stands by after failures.</summary>
     public const string AllPartitions = "(all partitions)";
 
-    /// <summary>How long a run must last to end a streak.</summary>
-    public static readonly TimeSpan Recovery = TimeSpan.FromMinutes(5);
+    /// <summary>The lower limit of how long a run must last to end a streak.</summary>
+    public static readonly TimeSpan ShortestRecovery = TimeSpan.FromSeconds(30);
+
+    /// <summary>The upper limit of how long a run must last to end a streak.</summary>
+    public static readonly TimeSpan LongestRecovery = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Streak> _streaks = new(StringComparer.Ordinal);
@@ -27,49 +30,49 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     /// <summary>Occurs after each failure of work that keeps failing. A handler runs under the lock of this tracker.</summary>
     public event Action? Failed;
 
-    /// <summary>Runs the work once, and records how it ends. Its exception is passed on.</summary>
-    public async Task RunAsync(string name, Func<Task> work, CancellationToken lost, CancellationToken endRequested)
+    public ZnodePath Path => path;
+
+    public WorkRun Begin(string name, CancellationToken lost, CancellationToken endRequested) => new(context, this, name, lost, endRequested);
+
+    public bool HasStreak(string name) => StreakOf(name) is not null;
+
+    /// <summary>Counts a failure of the work. Returns whether it is the one with which the work begins to be reported.</summary>
+    /// <param name="lasted">How long the work ran before it failed.</param>
+    public bool RecordFailure(string name, Exception failure, TimeSpan lasted)
     {
-        using ITimer? recovery = CreateRecoveryTimer(name, Recovery);
-        Exception? failure = null;
-        try
+        bool begins = false;
+        Update(name, streak =>
         {
-            await work();
-        }
-        catch (Exception e) when (!endRequested.IsCancellationRequested)
-        {
-            // Database drivers report a cancellation with their own exception types, so the token decides and not the type.
-            failure = e;
-            throw;
-        }
-        finally
-        {
-            // A run that has lost its lock proves nothing either way.
-            if (!lost.IsCancellationRequested)
-                Update(name, streak => failure is null ? null : Extend(streak, name, failure));
-        }
+            begins = streak?.Length == Threshold - 1;
+            return Extend(streak, name, failure, lasted);
+        });
+        return begins;
     }
+
+    /// <summary>Ends the current streak unless the result is disposed in time. Returns null without a streak.</summary>
+    public ITimer? StartRecovery(string name) => StreakOf(name) is { } known ? CreateRecoveryTimer(name, known, known.Recovery) : null;
 
     /// <summary>Records an attempt to get the right to work. The servers' refusals count as failures until one succeeds. An outage does not.</summary>
     public void RecordAttempt(string name, Exception? failure) => Update(name, streak => failure switch
     {
         null when streak is { HasOnlyRefusals: true } => null,
         CoordinationException { Code: ErrorCode.NoAuth or ErrorCode.InvalidAcl or ErrorCode.QuotaExceeded or ErrorCode.BadArguments } =>
-            Extend(streak, name, failure) with { HasOnlyRefusals = streak?.HasOnlyRefusals ?? true },
+            Extend(streak, name, failure, TimeSpan.Zero) with { HasOnlyRefusals = streak?.HasOnlyRefusals ?? true },
         _ => streak,
     });
 
     /// <summary>Ends the streak of an elected service if one leader lasts. Dispose the result before this instance leads again.</summary>
     public IDisposable? WatchSuccessors(ILeaderLatch latch)
     {
-        if (CreateRecoveryTimer(Term, Timeout.InfiniteTimeSpan) is not { } timer)
+        if (StreakOf(Term) is not { } known)
             return null;
 
+        ITimer timer = CreateRecoveryTimer(Term, known, Timeout.InfiniteTimeSpan);
         IDisposable watch = latch.ObserveLeader().Subscribe(
             view => Restart(view is { Leader: not null, Freshness: not Freshness.Suspended }), _ => Restart(hasLeader: false));
         return new CompositeDisposable(watch, timer);
 
-        void Restart(bool hasLeader) => timer.Change(hasLeader ? Recovery : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        void Restart(bool hasLeader) => timer.Change(hasLeader ? known.Recovery : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Returns the latest failure and its timestamp if all this work keeps failing. The servers' refusals do not count.</summary>
@@ -117,20 +120,24 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
         }
     }
 
-    private Streak Extend(Streak? streak, string name, Exception failure) => new(
+    private Streak? StreakOf(string name)
+    {
+        lock (_gate)
+            return _streaks.GetValueOrDefault(name);
+    }
+
+    private Streak Extend(Streak? streak, string name, Exception failure, TimeSpan lasted) => new(
         Math.Min(Threshold, (streak?.Length ?? 0) + 1),
         new(name, failure.GetType().ToString(), streak?.Latest.Since ?? context.Time.GetUtcNow()),
-        context.Time.GetTimestamp());
-
-    /// <summary>Returns null without a streak. A timer that fires late leaves a newer failure alone.</summary>
-    private ITimer? CreateRecoveryTimer(string name, TimeSpan dueTime)
+        context.Time.GetTimestamp())
     {
-        Streak? known;
-        lock (_gate)
-            known = _streaks.GetValueOrDefault(name);
-        return known is null ? null : context.Time.CreateTimer(
-            _ => Update(name, streak => ReferenceEquals(streak, known) ? null : streak), state: null, dueTime, Timeout.InfiniteTimeSpan);
-    }
+        FirstRun = streak?.FirstRun ?? lasted,
+        LongestLaterRun = streak is null ? TimeSpan.Zero : new(Math.Max(streak.LongestLaterRun.Ticks, lasted.Ticks)),
+    };
+
+    /// <summary>The timer leaves a newer failure alone, such as one that the running work has reported.</summary>
+    private ITimer CreateRecoveryTimer(string name, Streak known, TimeSpan dueTime) => context.Time.CreateTimer(
+        _ => Update(name, streak => ReferenceEquals(streak, known) ? null : streak), state: null, dueTime, Timeout.InfiniteTimeSpan);
 
     private void Update(string name, Func<Streak?, Streak?> change)
     {
@@ -155,5 +162,16 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     private sealed record Streak(int Length, FailureEntry Latest, long FailedAt, bool HasOnlyRefusals = false)
     {
         public FailureEntry? Reported => Length >= Threshold ? Latest : null;
+
+        public TimeSpan FirstRun { get; init; }
+
+        public TimeSpan LongestLaterRun { get; init; }
+
+        /// <summary>
+        /// How long a run must last to end the streak. The first run may have worked for hours before the fault began, so it does not prolong
+        /// a report. It counts until then, because runs that fail slowly would otherwise never reach the threshold.
+        /// </summary>
+        public TimeSpan Recovery => new(Math.Clamp(
+            2 * Math.Max(LongestLaterRun.Ticks, Reported is null ? FirstRun.Ticks : 0), ShortestRecovery.Ticks, LongestRecovery.Ticks));
     }
 }

@@ -189,7 +189,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         await using CancellationTokenRegistration end = term.EndRequestedToken.UnsafeRegister(_ => BeginGrace(grace), state: null);
         try
         {
-            await failures.RunAsync(FailureTracker.Term, () => ExecuteAsync(term, ends.Token), term.HandleLostToken, term.EndRequestedToken);
+            await term.RunAsync(failures, () => ExecuteAsync(term, ends.Token));
             if (_options.RunOncePerTerm)
             {
                 using var over = CancellationTokenSource.CreateLinkedTokenSource(ends.Token, term.EndRequestedToken);

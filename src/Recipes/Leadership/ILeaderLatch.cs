@@ -104,6 +104,19 @@ public abstract class LeaderTerm : IFenced, IAsyncDisposable
     /// </summary>
     public abstract void RequestEnd();
 
+    /// <summary>Reports an exception that the leader's work has caught. After three failures in a row, the work is shown as failing.</summary>
+    /// <remarks>
+    /// That ends with <see cref="ReportSuccess"/> or with the term. A report is ignored after the term was asked to end, was lost or has
+    /// ended. The method is thread-safe and does not wait for the servers. The base implementation only checks its argument.
+    /// </remarks>
+    /// <param name="exception">The exception. Only its type is stored on the servers.</param>
+    public virtual void ReportFailure(Exception exception) => ArgumentNullException.ThrowIfNull(exception);
+
+    /// <summary>Reports that the leader's work has succeeded, which clears its failures. It is cheap enough to call for every item.</summary>
+    public virtual void ReportSuccess()
+    {
+    }
+
     /// <summary>Resigns leadership.</summary>
     /// <returns>
     /// A task that completes when another participant can lead, or when deletion of the znode continues in the background.

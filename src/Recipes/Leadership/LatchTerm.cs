@@ -10,13 +10,18 @@ internal sealed class LatchTerm : LeaderTerm
     private readonly CancellationTokenSource _endRequested = new();
     private readonly ITimer? _longest;
     private readonly Lock _gate = new();
+    private readonly FailureTracker _failures;
+    private volatile WorkRun _run;
     private CancellationTokenRegistration _onReleaseRequested;
     private bool _listening;
     private int _resigned;
 
-    public LatchTerm(Hold hold, TimeSpan maximum, TimeProvider time)
+    /// <param name="failures">Counts the reports of an application that uses the latch directly. The term disposes it.</param>
+    public LatchTerm(Hold hold, TimeSpan maximum, TimeProvider time, FailureTracker failures)
     {
         _hold = hold;
+        _failures = failures;
+        _run = failures.Begin(FailureTracker.Term, hold.HandleLostToken, _endRequested.Token);
         if (maximum != Timeout.InfiniteTimeSpan)
             _longest = time.CreateTimer(static term => ((LatchTerm)term!).RequestEnd(), this, maximum, Timeout.InfiniteTimeSpan);
     }
@@ -65,6 +70,22 @@ internal sealed class LatchTerm : LeaderTerm
 
     public override void RequestEnd() => _ = _endRequested.CancelAsync();
 
+    public override void ReportFailure(Exception exception)
+    {
+        ArgumentNullException.ThrowIfNull(exception);
+        _run.Report(exception);
+    }
+
+    public override void ReportSuccess() => _run.Report(failure: null);
+
+    /// <summary>Runs the work of an elected service, whose tracker outlasts the term and receives its reports.</summary>
+    public Task RunAsync(FailureTracker failures, Func<Task> work)
+    {
+        _run.End(failure: null);
+        _run = failures.Begin(FailureTracker.Term, HandleLostToken, EndRequestedToken);
+        return _run.RunAsync(work);
+    }
+
     public override ValueTask DisposeAsync()
     {
         Volatile.Write(ref _resigned, 1);
@@ -84,6 +105,8 @@ internal sealed class LatchTerm : LeaderTerm
     private async ValueTask ResignAsync()
     {
         await LeaveContext.Now();
+        _run.End(failure: null);
+        _failures.Dispose();
         _longest?.Dispose();
         _onReleaseRequested.Unregister();
         await _hold.DisposeAsync();

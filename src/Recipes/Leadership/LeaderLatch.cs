@@ -51,7 +51,7 @@ internal sealed class LeaderLatch : ILeaderLatch
 
     public FailureTracker CreateFailureTracker()
     {
-        var failures = new FailureTracker(_context, RecipeNames.Latch, _queue.Path, ParticipantId);
+        FailureTracker failures = NewFailureTracker();
         _joining.Attempted = failure => failures.RecordAttempt(FailureTracker.Term, failure);
         return failures;
     }
@@ -141,6 +141,8 @@ internal sealed class LeaderLatch : ILeaderLatch
             return new(_disposing ??= DisposeOnceAsync());
     }
 
+    private FailureTracker NewFailureTracker() => new(_context, RecipeNames.Latch, _queue.Path, ParticipantId);
+
     private async Task DisposeOnceAsync()
     {
         await LeaveContext.Now();
@@ -167,7 +169,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         {
             hold = await _request.RunAsync(Timeout.InfiniteTimeSpan, position: null, cancellationToken)
                 ?? throw new InvalidOperationException("Internal error: a wait without a timeout ended without leadership.");
-            term = new(hold, _maximumTerm, _context.Time);
+            term = new(hold, _maximumTerm, _context.Time, NewFailureTracker());
         }
         finally
         {

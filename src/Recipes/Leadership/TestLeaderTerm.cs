@@ -29,6 +29,9 @@ public sealed class TestLeaderTerm(long fencingToken = 1, string holderPath = "/
     /// <inheritdoc/>
     public override CancellationToken EndRequestedToken => _endRequested.Token;
 
+    /// <summary>Gets the callback that receives each report: the exception of a failure, or <see langword="null"/> for a success.</summary>
+    public Action<Exception?>? OnReport { get; init; }
+
     /// <summary>Runs the <c>ExecuteAsync</c> method of a service once, with this term.</summary>
     /// <param name="service">The service. It need not be registered or started.</param>
     /// <param name="cancellationToken">A token that cancels the service's stopping token, as <see cref="Lose"/> does.</param>
@@ -46,6 +49,16 @@ public sealed class TestLeaderTerm(long fencingToken = 1, string holderPath = "/
 
     /// <inheritdoc/>
     public override void RequestEnd() => _endRequested.Cancel();
+
+    /// <inheritdoc/>
+    public override void ReportFailure(Exception exception)
+    {
+        ArgumentNullException.ThrowIfNull(exception);
+        OnReport?.Invoke(exception);
+    }
+
+    /// <inheritdoc/>
+    public override void ReportSuccess() => OnReport?.Invoke(null);
 
     /// <inheritdoc/>
     public override ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => new(SafeFor > TimeSpan.Zero);

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 
 namespace Coordination.Recipes;
@@ -12,6 +13,40 @@ public sealed record Partition(string Name, IFenced Hold)
     /// is lost. It marks the start of <see cref="PartitionedServiceOptions.GracePeriod"/>.
     /// </summary>
     public CancellationToken EndRequestedToken { get; init; }
+
+    /// <summary>
+    /// Gets the callback that receives each report: the exception of a failure, or <see langword="null"/> for a success. Set it in a unit
+    /// test to see what the work reports. It is not part of the partition's equality or text.
+    /// </summary>
+    public Action<Exception?>? OnReport { get; init; }
+
+    /// <summary>Reports an exception that the work has caught. After three failures in a row, the partition is shown as failing.</summary>
+    /// <remarks>
+    /// That ends with <see cref="ReportSuccess"/>, or when the partition moves or its lock is lost. A report is ignored after
+    /// <see cref="EndRequestedToken"/> is canceled or the run has ended. The method is thread-safe and does not wait for the servers.
+    /// </remarks>
+    /// <param name="exception">The exception. Only its type is stored on the servers.</param>
+    public void ReportFailure(Exception exception)
+    {
+        ArgumentNullException.ThrowIfNull(exception);
+        OnReport?.Invoke(exception);
+    }
+
+    /// <summary>Reports that the work has succeeded, which clears its failures. It is cheap enough to call for every item.</summary>
+    public void ReportSuccess() => OnReport?.Invoke(null);
+
+    /// <inheritdoc/>
+    public bool Equals(Partition? other) =>
+        other is not null && (Name, Hold, EndRequestedToken).Equals((other.Name, other.Hold, other.EndRequestedToken));
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Name, Hold, EndRequestedToken);
+
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append("Name = ").Append(Name).Append(", Hold = ").Append(Hold).Append(", EndRequestedToken = ").Append(EndRequestedToken);
+        return true;
+    }
 }
 
 /// <summary>Distributes partitions evenly among the processes that list them.</summary>

@@ -52,14 +52,11 @@ internal sealed class PartitionRunner(
     private async Task WorkAsync(string name, LockHandle hold, CancellationToken ended)
     {
         using CancellationTokenSource ending = hold.CreateLinkedTokenSource(ended);
-        var partition = new Partition(name, hold) { EndRequestedToken = ending.Token };
+        WorkRun run = failures.Begin(name, hold.HandleLostToken, ended);
+        var partition = new Partition(name, hold) { EndRequestedToken = ending.Token, OnReport = run.Report };
         try
         {
-            await failures.RunAsync(
-                name,
-                () => options.GracePeriod > TimeSpan.Zero ? WorkWithGraceAsync(partition, ended) : work(partition, ending.Token),
-                hold.HandleLostToken,
-                ended);
+            await run.RunAsync(() => options.GracePeriod > TimeSpan.Zero ? WorkWithGraceAsync(partition, ended) : work(partition, ending.Token));
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested || hold.HandleLostToken.IsCancellationRequested)
         {

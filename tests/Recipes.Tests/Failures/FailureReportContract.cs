@@ -83,9 +83,45 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
         await FailAsync(tracker, "a", times: 3, TimeSpan.FromSeconds(100));
         Assert.Equal(new FailureEntry("a", typeof(TaskCanceledException).FullName!, first), Assert.Single(tracker.Describe()!.Failures));
 
-        await FailAsync(tracker, "a", times: 1, FailureTracker.Recovery);
+        await FailAsync(tracker, "a", times: 1, FailureTracker.LongestRecovery);
 
         Assert.Null(tracker.Describe());
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0, 30)]
+    [InlineData(86_400, 1, 1, 30)]
+    [InlineData(90, 1, 1, 30)]
+    [InlineData(20, 35, 1, 70)]
+    [InlineData(100, 100, 100, 200)]
+    [InlineData(100, 1, 100, 200)]
+    [InlineData(290, 290, 290, 300)]
+    public async Task A_report_ends_after_twice_the_longest_run_that_failed_since_the_fault_began(int first, int second, int third, int recovery)
+    {
+        using FailureTracker tracker = NewTracker();
+        foreach (int seconds in (int[])[first, second, third])
+            await FailAsync(tracker, "a", times: 1, TimeSpan.FromSeconds(seconds));
+
+        await tracker.Begin("a", default, default).RunAsync(() =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(recovery - 1));
+            Assert.NotNull(tracker.Describe());
+            _time.Advance(TimeSpan.FromSeconds(1));
+            Assert.Null(tracker.Describe());
+            return Task.CompletedTask;
+        });
+    }
+
+    [Fact]
+    public async Task Runs_that_each_fail_after_100_seconds_stay_reported()
+    {
+        using FailureTracker tracker = NewTracker();
+        await FailAsync(tracker, "a", times: 3, TimeSpan.FromSeconds(100));
+        FailureEntry reported = Assert.Single(tracker.Describe()!.Failures);
+
+        await FailAsync(tracker, "a", times: 20, TimeSpan.FromSeconds(100));
+
+        Assert.Equal(reported, Assert.Single(tracker.Describe()!.Failures));
     }
 
     [Fact]
@@ -96,9 +132,9 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
         for (int i = 0; i < 5; i++)
         {
             await FailAsync(tracker, "flaky", times: 2);
-            await tracker.RunAsync("flaky", static () => Task.CompletedTask, default, default);
-            await Assert.ThrowsAsync<IOException>(() => tracker.RunAsync("lost", static () => throw new IOException(), canceled, default));
-            await Assert.ThrowsAsync<IOException>(() => tracker.RunAsync("moved", static () => throw new IOException(), default, canceled));
+            await tracker.Begin("flaky", default, default).RunAsync(static () => Task.CompletedTask);
+            await Assert.ThrowsAsync<IOException>(() => tracker.Begin("lost", canceled, default).RunAsync(static () => throw new IOException()));
+            await Assert.ThrowsAsync<IOException>(() => tracker.Begin("moved", default, canceled).RunAsync(static () => throw new IOException()));
         }
 
         Assert.Empty(ClientState.Of(_one).FailureTrackers);
@@ -118,7 +154,7 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
 
         await using var successor = new LeaderLatch(RecipeContext.Of(_two), "/leaders/a", options);
         await using LeaderTerm term = await successor.WaitForLeadershipAsync();
-        await _time.AdvanceToTimerAsync(FailureTracker.Recovery);
+        await _time.AdvanceToTimerAsync(FailureTracker.ShortestRecovery);
 
         await AdvanceUntilAsync(static reports => reports.Count == 0);
     }
@@ -167,7 +203,7 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
     private async Task FailAsync(FailureTracker tracker, string name, int times, TimeSpan after = default)
     {
         for (int i = 0; i < times; i++)
-            await Assert.ThrowsAsync<TaskCanceledException>(() => tracker.RunAsync(name, TimeOutAsync, default, default));
+            await Assert.ThrowsAsync<TaskCanceledException>(() => tracker.Begin(name, default, default).RunAsync(TimeOutAsync));
 
         Task TimeOutAsync()
         {

@@ -30,6 +30,9 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
     /// <summary>Whether the work of the instance with an index throws.</summary>
     public Func<int, bool> Throws { get; set; } = static _ => false;
 
+    /// <summary>Replaces the work of the instance with an index, unless it returns null.</summary>
+    public Func<int, Partition, CancellationToken, Task?> Replacement { get; init; } = static (_, _, _) => null;
+
     public static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(static i => $"p{i}")];
 
     public BehaviorSubject<string[]> Start(ICoordinationClient client, string[] names, TimeProvider? clock = null)
@@ -72,7 +75,8 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
     {
         int index = _instances.Count;
         var stop = new CancellationTokenSource();
-        _instances.Add((stop, partitioner.RunAsync((partition, token) => WorkAsync(index, partition.Name, token), stop.Token)));
+        _instances.Add((stop, partitioner.RunAsync(
+            (partition, token) => Replacement(index, partition, token) ?? WorkAsync(index, partition.Name, token), stop.Token)));
     }
 
     private IOrderedEnumerable<int> Counts() => Owners.Values.CountBy(static index => index).Select(static count => count.Value).OrderDescending();

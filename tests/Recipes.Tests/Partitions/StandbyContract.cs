@@ -38,6 +38,31 @@ public abstract class StandbyContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
+    public async Task An_instance_whose_loops_all_report_failures_stands_by()
+    {
+        await using PartitionInstances group = new() { Replacement = (index, partition, token) => index == 1 ? LoopAsync(partition, token) : null };
+        group.Start(_one, Names(6));
+        await group.UntilCountsAsync(6);
+        group.Start(_two, Names(6), _time);
+        await UntilAsync(static work => work.Partitioners is [{ Instances: [{ Partitions: 3 }, { Partitions: 3 }] }]);
+
+        await _time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(250), () => group.CountOf(StandsByFailing) == 1, "the instance stands by");
+
+        await group.UntilCountsAsync(6);
+        WorkReport standing = await UntilAsync(static work => work.Failures is [{ IsWholeInstance: true }], step: TimeSpan.FromMilliseconds(250));
+        Assert.Equal("System.IO.IOException", standing.Failures[0].Failures[0].ExceptionType);
+
+        async Task LoopAsync(Partition partition, CancellationToken token)
+        {
+            while (true)
+            {
+                partition.ReportFailure(new IOException());
+                await Task.Delay(TimeSpan.FromSeconds(1), _time, token);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_crash_loop_is_reported_keeps_a_new_instance_waiting_and_ends_by_itself()
     {
         await using PartitionInstances group = new();
