@@ -222,10 +222,13 @@ public sealed class FailingInstanceTests : IAsyncLifetime
         _serverClock.Advance(status.Runs.Single(run => run.FencingToken == token).Duration!.Value + TimeSpan.FromMilliseconds(2));
     }
 
-    /// <summary>Skips the random delay before the lock, so that its instance is the first to try. A longer delay never ends.</summary>
+    /// <summary>
+    /// Skips the random delay before the lock, so that its instance is the first to try. It also skips the delay of 500 ms for a lost run,
+    /// which an outdated view can cause. A longer delay, such as the others' head start, never ends.
+    /// </summary>
     private sealed class EagerClock : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => base.CreateTimer(
-            callback, state, dueTime >= TimeSpan.Zero && dueTime <= TimeSpan.FromMilliseconds(100) ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, period);
+            callback, state, dueTime >= TimeSpan.Zero && dueTime <= TimeSpan.FromMilliseconds(600) ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, period);
     }
 }
