@@ -1,5 +1,7 @@
 global using static ExampleContext;
+global using Microsoft.Extensions.Logging.Abstractions;
 global using NSubstitute;
+global using Xunit;
 
 static class ExampleContext
 {
