@@ -78,10 +78,19 @@ internal sealed class CoordinationExceptionHandler : IExceptionHandler, IDevelop
         {
             context.Response.StatusCode = problem.Status;
             context.Response.Headers.RetryAfter = problem.RetryAfter;
+            context.Response.OnStarting(() => KeepStatusAsync(context.Response, problem));
             return false;
         }
 
         await problem.ReplaceAsync(context.Response, "Some or all of the request's work may have been done.");
         return true;
+    }
+
+    /// <summary>A page or a later handler that knows nothing of this failure answers 500.</summary>
+    private static Task KeepStatusAsync(HttpResponse response, LockProblem problem)
+    {
+        if (response.StatusCode == StatusCodes.Status500InternalServerError)
+            response.StatusCode = problem.Status;
+        return Task.CompletedTask;
     }
 }

@@ -104,6 +104,7 @@ public sealed class HandlerFailureTests(ServerFixture server) : IClassFixture<Se
     [InlineData("path", Browser, Html)]
     [InlineData("path with problem details", Browser, Html)]
     [InlineData("delegate", "TEXT/HTML", Html)]
+    [InlineData("delegate that answers 500", Browser, Html)]
     [InlineData("developer page", Browser, Html)]
     [InlineData("path", "application/json, text/html", Json)]
     [InlineData("developer page", "*/*", Json)]
@@ -190,6 +191,7 @@ public sealed class HandlerFailureTests(ServerFixture server) : IClassFixture<Se
             "none" => _app,
             "developer page" => _app.UseDeveloperExceptionPage(),
             "delegate" => _app.UseExceptionHandler(static errors => errors.Run(WritePageAsync)),
+            "delegate that answers 500" => _app.UseExceptionHandler(static errors => errors.Run(Results.Text("Sorry.", Html, statusCode: 500).ExecuteAsync)),
             "problem details" => _app.UseExceptionHandler(),
             _ => _app.UseExceptionHandler("/Error"),
         };
