@@ -94,7 +94,57 @@ public sealed class StandbyRuleTests
             Assert.All(healthy, owner => Assert.Equal(owner.Value, Owners()[owner.Key]));
         }
 
+        // The partition moves out and back once in five minutes.
         Assert.InRange(_moves, 1, 2 * 12);
+    }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(40)]
+    public void A_member_resumes_at_once_if_its_partitions_fail_on_their_new_owners_too(int partitions)
+    {
+        Start(partitions, "a", "b", "c", "d");
+        HashSet<string> broken = [.. _view.Assignment!.PartitionsOf("d")];
+        _throws = (_, partition) => broken.Contains(partition);
+
+        Run(20);
+
+        Assert.Equal(2 * broken.Count, _moves);
+        Assert.All(Shares(), share => Assert.Equal(partitions / 4, share));
+    }
+
+    [Fact]
+    public void A_failing_member_keeps_standing_by_if_only_one_of_its_partitions_is_broken_everywhere()
+    {
+        Start(8, "a", "b", "c", "d");
+        string broken = _view.Assignment!.PartitionsOf("d").First();
+        _throws = (member, partition) => member == "d" || partition == broken;
+
+        Run(200);
+
+        Assert.Equal([3, 3, 2, 0], Shares());
+    }
+
+    [Theory]
+    [InlineData(true, 10)]
+    [InlineData(false, 14)]
+    public void A_rolling_deployment_during_a_crash_loop_piles_no_work_on_the_last_old_member(bool startsFirst, int largestShare)
+    {
+        Start(40, "a", "b", "c", "d");
+        foreach (Member member in _members.Values)
+            member.SeesCrashLoop = true;
+        Run(1);
+
+        foreach (string old in _members.Keys.ToArray())
+        {
+            if (!startsFirst)
+                _members.Remove(old);
+            Join($"new {old}", 40);
+            Run(2);
+            _members.Remove(old);
+            Run(2);
+            Assert.InRange(Shares().Max(), 10, largestShare);
+        }
     }
 
     [Fact]
@@ -159,7 +209,7 @@ public sealed class StandbyRuleTests
         };
         var set = new PartitionSet(PartitionInstances.Names(40));
 
-        Announcement announcement = new StandbyRule(_time, "b").Update(new(view, set), seesCrashLoop: true, owned: 1, _time.GetTimestamp());
+        Announcement announcement = new StandbyRule(_time, "b", _ => _time.GetTimestamp()).Update(new(view, set), seesCrashLoop: true, owned: ["p0"]);
 
         Assert.Equal(state, view.State.ToString());
         Assert.Equal(new(set), announcement);
@@ -175,7 +225,7 @@ public sealed class StandbyRuleTests
 
     private void Join(string id, int partitions)
     {
-        _members.Add(id, new(new(_time, id), new(PartitionInstances.Names(partitions))));
+        _members.Add(id, new(_time, id, new(PartitionInstances.Names(partitions))));
         Publish();
     }
 
@@ -189,7 +239,7 @@ public sealed class StandbyRuleTests
         for (int i = 0; i < seconds; i++)
         {
             foreach ((string id, Member member) in _members)
-                member.Work([.. _view.Assignment!.PartitionsOf(id)], name => _throws(id, name), _time);
+                member.Work([.. _view.Assignment!.PartitionsOf(id)], name => _throws(id, name));
             Publish();
             _time.Advance(TimeSpan.FromSeconds(1));
         }
@@ -201,7 +251,7 @@ public sealed class StandbyRuleTests
         for (int round = 0; round < 3; round++)
         {
             Dictionary<string, Announcement> announced = _members.ToDictionary(
-                static member => member.Key, member => member.Value.Decide(_view, member.Key), StringComparer.Ordinal);
+                static member => member.Key, member => member.Value.Decide(_view), StringComparer.Ordinal);
             Dictionary<string, string> before = Owners();
             _view = _view with
             {
@@ -216,24 +266,28 @@ public sealed class StandbyRuleTests
         }
     }
 
-    private sealed class Member(StandbyRule rule, PartitionSet set)
+    private sealed class Member(TimeProvider time, string id, PartitionSet set)
     {
         private Dictionary<string, (int Count, long At)> _failures = new(StringComparer.Ordinal);
+        private StandbyRule? _rule;
 
         public bool SeesCrashLoop { get; set; }
 
-        public void Work(string[] owned, Func<string, bool> throws, TimeProvider time) =>
+        public void Work(string[] owned, Func<string, bool> throws) =>
             _failures = owned.ToDictionary(static name => name, name => _failures.GetValueOrDefault(name) switch
             {
                 { Count: > 0 } streak when time.GetElapsedTime(streak.At).TotalSeconds < Math.Min(30, Math.Pow(2, streak.Count - 1)) => streak,
                 var streak => throws(name) ? (streak.Count + 1, time.GetTimestamp()) : default,
             }, StringComparer.Ordinal);
 
-        public Announcement Decide(PartitionGroupView view, string id)
+        public Announcement Decide(PartitionGroupView view) =>
+            (_rule ??= new(time, id, AllFailedAt)).Update(new(view, set), SeesCrashLoop, [.. view.Assignment!.PartitionsOf(id)]);
+
+        private long? AllFailedAt(IEnumerable<string> names)
         {
-            (int Count, long At)[] streaks = [.. view.Assignment!.PartitionsOf(id).Select(name => _failures.GetValueOrDefault(name))];
+            (int Count, long At)[] streaks = [.. names.Select(name => _failures.GetValueOrDefault(name))];
             bool allFail = streaks.Length > 0 && Array.TrueForAll(streaks, static streak => streak.Count >= FailureTracker.Threshold);
-            return rule.Update(new(view, set), SeesCrashLoop, streaks.Length, allFail ? streaks.Max(static streak => streak.At) : null);
+            return allFail ? streaks.Max(static streak => streak.At) : null;
         }
     }
 }

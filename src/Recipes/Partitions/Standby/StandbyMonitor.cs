@@ -23,7 +23,7 @@ internal sealed class StandbyMonitor : IDisposable
     {
         _failures = failures;
         _announce = announce;
-        _rule = new(context.Time, self);
+        _rule = new(context.Time, self, names => failures.LatestIfAllFail(names)?.At);
         _loop = new(context, path);
         _report = new(context, path, self, failures);
         _timer = context.Time.CreateTimer(_ => OnTimer(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -67,9 +67,8 @@ internal sealed class StandbyMonitor : IDisposable
 
     private Announcement Check(PartitionState state, HashSet<string> owned)
     {
-        (FailureEntry Entry, long At)? failure = _failures.LatestIfAllFail(owned);
-        Announcement next = _rule.Update(state, _loop.Update(state.View), owned.Count, failure?.At);
-        _report.Update(state.View, failure?.Entry);
+        Announcement next = _rule.Update(state, _loop.Update(state.View), owned);
+        _report.Update(state.View, _failures.LatestIfAllFail(owned)?.Entry);
         if (next != _announced)
             _announce(state, next);
         _announced = next;
