@@ -5,6 +5,7 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Applications;
 
@@ -51,11 +52,11 @@ internal static class AccessChecks
     {
         try
         {
-            if (call.Get(options.Directory) is { } given && !Directory.Exists(call.ResolveFile(given)))
+            if (call.Get(options.Directory) is { } given && !PathAccess.DirectoryExists(call.ResolveFile(given)))
                 throw CliException.Usage($"The folder {given} does not exist.");
 
             EnsembleFolder folder = await options.OpenAsync(call, cancellationToken);
-            if (folder.Servers.Tls != true || !Directory.Exists(folder.Revocations.Folder))
+            if (folder.Servers.Tls != true || !PathAccess.DirectoryExists(folder.Revocations.Folder))
                 return [];
 
             List<KnownCertificate> undone = folder.Revocations.FindUndone(await CertificateLedger.ReadAsync(client, cancellationToken));

@@ -62,7 +62,7 @@ internal sealed class AppAddCommand : CliCommand
         // Changing an existing application must work while the authority is kept offline.
         bool issues = call.Get(_identities) is not [_, ..] && (isNew || folder.HasAuthority);
         string? issued = issues ? Roster.IssuedIdentityOf(application) : null;
-        using CertificateAuthority? authority = issued is null ? null : await folder.OpenClientAuthorityAsync(cancellationToken);
+        using CertificateAuthority? authority = issued is null ? null : await folder.OpenClientAuthorityAsync(call, cancellationToken);
         if (authority is not null)
             await CertificateIssuer.CheckAsync(admin, authority, issued!, files.Certificate, cancellationToken);
 

@@ -150,7 +150,7 @@ internal sealed class ApplicationServers
 
     private static ConnectionContext At(ConnectionContext own, string addresses) => own with { Server = addresses, TlsServerName = null };
 
-    private static bool IsLoopback(string addresses) =>
+    public static bool IsLoopback(string addresses) =>
         addresses.Split(',').All(static host => Uri.TryCreate($"http://{host.Trim()}", UriKind.Absolute, out Uri? uri) && uri.IsLoopback);
 
     private static bool SameHost(string left, string? right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);

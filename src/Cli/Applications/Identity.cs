@@ -4,6 +4,7 @@ using Coordination.Cli.Certificates;
 using Coordination.Cli.Znodes;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Applications;
 
@@ -72,7 +73,9 @@ internal static partial class Identity
             return text;
         if (text.Split(':', 2) is ["sasl" or "digest", [_, ..]])
             return Of(AclText.Parse([$"{text}:r"])[0]);
-        if (text.Length > 0 && File.Exists(call.ResolveFile(text)))
+
+        // A subject needs no access to the working directory.
+        if (text.Length > 0 && (text.Contains('=') ? File.Exists(call.ResolveFile(text)) : PathAccess.FileExists(call.ResolveFile(text))))
         {
             using X509Certificate2 certificate = CertificateFile.Read(call.ResolveFile(text));
             return KnownCertificate.Of(certificate).Identity;

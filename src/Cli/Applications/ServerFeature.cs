@@ -29,6 +29,12 @@ internal sealed class ServerFeature(string name, Func<EnsembleServer, bool> isEn
         return await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
     }
 
+    /// <summary>Whether any server answered. Being outside a quorum is an answer too.</summary>
+    public static bool HasAnswer(EnsembleStatus status) => status.Servers.Any(static server => server.Role != ServerRole.Unreachable);
+
+    public static CliException NoAnswer(string question) =>
+        new(ExitCodes.CannotConnect, $"Cannot check whether {question}, because the servers did not answer. Repeat the command. Nothing was changed.");
+
     /// <summary>Returns the ids of the members that did not answer, if the connection string leaves out at least one.</summary>
     public static long[] LeftOut(EnsembleStatus status)
     {
@@ -47,6 +53,8 @@ internal sealed class ServerFeature(string name, Func<EnsembleServer, bool> isEn
     public async Task<EnsembleStatus> RequireAsync(Invocation call, Option<bool> skipUnreachable, CancellationToken cancellationToken)
     {
         EnsembleStatus status = await ReadStatusAsync(call, cancellationToken);
+        if (!HasAnswer(status))
+            throw NoAnswer($"the ensemble enforces {name}");
         if (NotEnforcing(status) is [_, ..] servers)
             throw Refusal($"{string.Join(", ", servers)} does not enforce {name}, or does not report it. {advice}");
 
@@ -59,13 +67,13 @@ internal sealed class ServerFeature(string name, Func<EnsembleServer, bool> isEn
         }
 
         if (status.Configuration is null && !status.Servers.Any(static server => server.Role == ServerRole.Standalone))
-            throw Refusal($"Cannot read the list of members, to check that each enforces {name}. Run 'coordination status'.");
+            throw Refusal($"Cannot read the list of members, to check that each enforces {name}. Repeat the command, or run 'coordination status'.");
 
         foreach (EnsembleServer server in status.Servers.Where(static server => server.Problem is not null))
         {
             string problem = $"Cannot check whether {server.Address} enforces {name}. {server.Problem}";
             if (!call.Get(skipUnreachable))
-                throw Refusal($"{problem} Start it, or pass {skipUnreachable.Name}.");
+                throw Refusal($"{problem} Repeat the command. If the member is down, start it, or pass {skipUnreachable.Name}.");
             call.Output.Warning($"{problem} Run 'coordination doctor' when it is back.");
         }
 

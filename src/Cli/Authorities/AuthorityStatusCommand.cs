@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Certificates;
 using Coordination.Server.Network;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Authorities;
 
@@ -14,7 +15,8 @@ internal sealed class AuthorityStatusCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        Replacement? replacement = Replacement.Find(await _folder.OpenAsync(call, cancellationToken));
+        EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
+        Replacement? replacement = PathAccess.DirectoryExists(folder.ReplacementDirectory) ? Replacement.Find(folder) : null;
         TrustSurvey survey = await TrustSurvey.ReadAsync(call.Connection, cancellationToken);
         Row[] rows =
         [

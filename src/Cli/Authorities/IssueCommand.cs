@@ -1,5 +1,6 @@
 using Coordination.Cli.Applications;
 using Coordination.Cli.Certificates;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Authorities;
 
@@ -53,7 +54,7 @@ internal sealed class IssueCommand() : StepCommand(
 
     private static async Task ReissueAsync(Invocation call, Administration admin, EnsembleFolder folder, Holder holder, CancellationToken cancellationToken)
     {
-        bool isLost = !File.Exists(holder.File);
+        bool isLost = !PathAccess.FileExists(holder.File);
         if (holder.Role == HolderRole.Backup)
         {
             if (isLost)

@@ -43,7 +43,9 @@ internal sealed class RetiredRoots(EnsembleFolder folder)
 
         // Both certificates are from one authority, but only the member's has a chain to the earlier roots.
         bool canCompare = isCrossSigned && settings.TlsCert == folder.AdministratorFile;
-        if (canCompare && await AcceptsAsync(member, cancellationToken) == true && await AcceptsAsync(administrator, cancellationToken) == false)
+        Task<bool?> CompareAsync() => AccessTrial.RunAsync(
+            async () => await AcceptsAsync(administrator, cancellationToken) != false, async () => await AcceptsAsync(member, cancellationToken) == true);
+        if (canCompare && await CompareAsync() == false)
             return Invariant($"Server {joining.Id} trusts only retired roots, {Consequence}. {Remedy}");
 
         if ((await TrustSurvey.ReadAsync(administrator, cancellationToken)).Members is not [var report] || report.ServerId != joining.Id)

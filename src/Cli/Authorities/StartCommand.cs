@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Certificates;
 using Coordination.Cli.Servers;
 using Coordination.Cli.Znodes;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Authorities;
 
@@ -33,7 +34,7 @@ internal sealed class StartCommand : StepCommand
         if (call.Get(_lost))
             return Recover(folder, await call.Connection.GetSettingsAsync(cancellationToken));
 
-        if (replacement is null && !folder.HasAuthority)
+        if (replacement is null && !PathAccess.FileExists(folder.ClientAuthorityFile))
         {
             throw CliException.Usage(
                 $"{folder.ClientAuthorityFile} does not exist. Pass --directory with the folder that 'coordination init' wrote, --authority if "
@@ -86,7 +87,7 @@ internal sealed class StartCommand : StepCommand
     {
         string[] StoresNamed(string name) => [.. folder.MemberNames.Select(member => Path.Combine(folder.Location, member, name))];
         (string[] members, string[] clients) = (StoresNamed(TrustFile.Members), StoresNamed(TrustFile.Clients));
-        if (members.Length == 0 || !members.Concat(clients).All(File.Exists))
+        if (members.Length == 0 || !members.Concat(clients).All(PathAccess.FileExists))
             throw CliException.Usage($"Copy {TrustStores} from each member's host to {Path.Combine(folder.Location, "member-N")}, where N is its id.");
         if (settings.Server is null)
             throw CliException.Usage("Pass --server with the members' client addresses. They become part of each application's settings.");

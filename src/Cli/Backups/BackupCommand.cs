@@ -92,7 +92,7 @@ internal sealed class BackupCommand : CliCommand
     {
         if (call.Get(_file) == "-" || Directory.Exists(path))
             throw CliException.Usage("Name a file for the backup, such as monday.snapshot. It is verified on disk, so it cannot go to a pipe.");
-        if (!Directory.Exists(Path.GetDirectoryName(path)))
+        if (!PathAccess.DirectoryExists(Path.GetDirectoryName(path)!))
             throw CliException.Usage($"The directory {Path.GetDirectoryName(path)} does not exist.");
         if (Path.GetExtension(path) == ".snappy")
             throw CliException.Usage("A backup cannot be written with Snappy. Use a name that ends with .gz to compress it.");

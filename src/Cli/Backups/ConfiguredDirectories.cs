@@ -23,7 +23,7 @@ internal static class ConfiguredDirectories
                 return null;
 
             // The server resolves relative paths against its own working directory, so accept one only if the directory exists.
-            return Path.IsPathRooted(path) || Directory.Exists(resolve(path))
+            return Path.IsPathRooted(path) || PathAccess.DirectoryExists(resolve(path))
                 ? resolve(path)
                 : throw CliException.Usage(
                     $"{key} in {file} is relative, and {resolve(path)} does not exist. Run the command in the server's working directory.");

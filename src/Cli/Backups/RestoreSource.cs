@@ -25,11 +25,11 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
                 : throw CliException.Usage("--log-dir applies only if the source is a data directory. For the new one, use --data-log-dir.");
         }
 
-        if (!Directory.Exists(path))
+        if (!PathAccess.DirectoryExists(path))
             throw CliException.Usage($"{path} does not exist.");
 
         StorageOptions storage = StorageOf(path, logDirectory);
-        string? missing = Array.Find([storage.SnapshotFiles, storage.LogFiles], static directory => !Directory.Exists(directory));
+        string? missing = Array.Find([storage.SnapshotFiles, storage.LogFiles], static directory => !PathAccess.DirectoryExists(directory));
         if (missing is not null)
             throw CliException.Usage($"{missing} does not exist. Name a server's dataDir, and its dataLogDir with --log-dir if it has one.");
 
@@ -74,6 +74,10 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
         catch (CliException e) when (e.Code == ExitCodes.Usage && Storage is not null)
         {
             throw CliException.Usage(e.Message + EarlierHistory(Storage), e);
+        }
+        catch (DiskException e) when (e.IsDenied)
+        {
+            throw new DiskException(e, PathAccess.Remedy);
         }
 
         foreach (string note in past.Notes)

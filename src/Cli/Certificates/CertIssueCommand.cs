@@ -118,7 +118,7 @@ internal sealed class CertIssueCommand : CliCommand
         await files.PrepareAsync(application: null);
         if (person.IsIssued && !folder.HasAuthority)
             call.Output.Note("If the person has a certificate from your own authority, pass it as --identity.");
-        using CertificateAuthority? authority = person.IsIssued ? await folder.OpenClientAuthorityAsync(cancellationToken) : null;
+        using CertificateAuthority? authority = person.IsIssued ? await folder.OpenClientAuthorityAsync(call, cancellationToken) : null;
         if (authority is not null)
             await CertificateIssuer.CheckAsync(admin, authority, identity, files.Certificate, cancellationToken);
         await call.ConfirmConsequencesAsync(consequences, $"Give '{name}' {person.DescribeAccess()}?", cancellationToken);

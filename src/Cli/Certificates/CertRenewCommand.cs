@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Applications;
 using Coordination.Cli.Authorities;
 using Coordination.Cli.Servers;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Certificates;
 
@@ -50,7 +51,7 @@ internal sealed class CertRenewCommand : CliCommand
     {
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
         Holder holder = new Holders(folder, admin.Roster).Named(name);
-        if (holder is not { File: { } file, Identity: var identity } || (holder.Role == HolderRole.Backup && !File.Exists(file)))
+        if (holder is not { File: { } file, Identity: var identity } || (holder.Role == HolderRole.Backup && !PathAccess.FileExists(file)))
         {
             throw new CliException(
                 ExitCodes.NotFound, $"The tool issues no certificate for '{name}'. See 'coordination cert list', or pass --file with one that you made.");
@@ -59,7 +60,7 @@ internal sealed class CertRenewCommand : CliCommand
         if (holder.Role == HolderRole.Backup)
             return new(file, await BackupAccess.RenewAsync(admin, folder, holder, cancellationToken), true);
 
-        using CertificateAuthority authority = await folder.OpenClientAuthorityAsync(cancellationToken);
+        using CertificateAuthority authority = await folder.OpenClientAuthorityAsync(call, cancellationToken);
         return new(file, await CertificateIssuer.IssueAsync(admin, authority, identity, file, cancellationToken), true);
     }
 
@@ -90,7 +91,7 @@ internal sealed class CertRenewCommand : CliCommand
             return new(file, CertificateIssuer.ReplaceUnrecorded(file, members.Reissue(old)), false);
 
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
-        using CertificateAuthority clients = await folder.OpenClientAuthorityAsync(cancellationToken);
+        using CertificateAuthority clients = await folder.OpenClientAuthorityAsync(call, cancellationToken);
         CertificateAuthority issuer = Array.Find([members, clients], authority => authority.HasIssued(old))
             ?? SuccessorFor(old, members, clients)
             ?? throw CliException.Usage($"{file} was issued by another authority ({old.Issuer}). Renew it there.");

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Certificates;
 
@@ -52,7 +53,7 @@ internal static class CertificateFile
     ];
 
     private static byte[] ReadBytes(string file) =>
-        File.Exists(file) ? InputFile.ReadSmall(file) : throw CliException.Usage($"The file {file} does not exist.");
+        PathAccess.FileExists(file) ? InputFile.ReadSmall(file) : throw CliException.Usage($"The file {file} does not exist.");
 
     // "openssl req -x509" marks even a client's certificate as an authority by default, so only a root or a signing key counts as one.
     private static bool IsAuthority(X509Certificate2 certificate) =>

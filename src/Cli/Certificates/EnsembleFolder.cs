@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Cli.Applications;
 using Coordination.Cli.Servers;
 using Coordination.Client;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Certificates;
 
@@ -132,7 +134,7 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
     }
 
     /// <summary>Loads the authority of applications and people, and checks that the servers accept a certificate from it.</summary>
-    public async Task<CertificateAuthority> OpenClientAuthorityAsync(CancellationToken cancellationToken)
+    public async Task<CertificateAuthority> OpenClientAuthorityAsync(Invocation call, CancellationToken cancellationToken)
     {
         string file = RequireAuthority(ClientAuthorityFile);
         if (Servers.Tls != true)
@@ -146,7 +148,10 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
                 PrivateFile.Write(trial, issuer.Issue("CN=authority check"));
             CoordinationOptions options = ClientSettings.ToOptions(Servers with { TlsCert = trial, ConnectTimeout = settings.ConnectTimeout });
             await using CoordinationClient client = ClientSettings.CreateClient(options);
-            return (await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout }, cancellationToken)).HasQuorum
+            bool? isAccepted = await AccessTrial.RunAsync(
+                async () => ServerFeature.HasAnswer(await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout }, cancellationToken)),
+                async () => ServerFeature.HasAnswer(await ServerFeature.ReadStatusAsync(call, cancellationToken)));
+            return (isAccepted ?? throw ServerFeature.NoAnswer($"the ensemble accepts a certificate from {file}"))
                 ? CertificateAuthority.Load(file)
                 : throw CliException.Usage($"No server accepts a certificate from {file}, so it belongs to another ensemble. Nothing was changed.");
         }
@@ -161,7 +166,7 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
 
     private static bool ShareRoot(string left, string right) => CertificateFile.ReadAll(left).Intersect(CertificateFile.ReadAll(right)).Any();
 
-    private static string RequireAuthority(string file) => File.Exists(file)
+    private static string RequireAuthority(string file) => PathAccess.FileExists(file)
         ? file
         : throw CliException.Usage(
             $"Cannot issue a certificate, because {file} does not exist. Pass --directory with the folder that 'coordination init' wrote, or "

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Contexts;
 
@@ -48,7 +49,7 @@ internal sealed class ContextAddCommand : CliCommand
             ClientSettings.ToOptions(new() { Server = context.Server, MaxRequestSize = context.MaxRequestSize })).DisposeAsync();
         if (call.Get(_savePassword))
             context = context with { Password = await ReadPasswordAsync(call, context, cancellationToken), PasswordFile = null };
-        context.WithFiles(static path => File.Exists(path) ? path : throw CliException.Usage($"The file {path} does not exist."));
+        context.WithFiles(static path => PathAccess.FileExists(path) ? path : throw CliException.Usage($"The file {path} does not exist."));
 
         ContextFile.Write(file, context);
         if (call.Get(_use))

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Dashboard;
 using Coordination.Protocol;
@@ -26,7 +27,7 @@ internal static class ReachabilityCheck
             : finding));
 
     public static async Task<string> AdviseAsync(EnsembleStatus status, EnsembleServer server, CancellationToken cancellationToken) =>
-        await ProbeAsync(server.Address, cancellationToken) switch
+        ForwardAdvice(server) + (await ProbeAsync(server.Address, cancellationToken) switch
         {
             PortState.Rejecting => "Its port closes new connections at once, as it does when this host has reached maxClientCnxns or the server "
                 + "has reached maxCnxns. Close connections, or raise the limit. If the port is a proxy's, check the server behind it.",
@@ -34,7 +35,12 @@ internal static class ReachabilityCheck
                 + "This certificate may also have reached maxClientCnxns." + RootsAdvice(status),
             _ when IsInSync(status, server) => "The leader reports it as running. Check its client address, and the firewall.",
             _ => "Check whether its process is running. If it is, read its log, and check its address and the firewall.",
-        };
+        });
+
+    /// <summary>kubectl notices that a pod is gone only at the next connection, which fails and ends the forward.</summary>
+    private static string ForwardAdvice(EnsembleServer server) => ApplicationServers.IsLoopback(server.Address)
+        ? "If this is a port forward, it may be stale after a pod restart: repeat the command once the forward has started again. "
+        : "";
 
     private static string RootsAdvice(EnsembleStatus status) => status.Servers.Any(static other => other.Diagnostics.ContainsKey("secure_client_port"))
         ? " If its files date from before a replacement of the authorities, it has retired roots, and admits a superuser made with the old keys. "

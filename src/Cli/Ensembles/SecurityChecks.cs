@@ -71,7 +71,13 @@ internal static class SecurityChecks
         if (!acl.Entries.Any(static entry => entry.Scheme == "world" && (entry.Permissions & Changes) != Permissions.None))
             return [];
 
-        return (options.Tls.Enabled && PlainMember(status) is not null) || await AdmitsAnonymousClientsAsync(options, cancellationToken)
+        bool? isOpen = options.Tls.Enabled && PlainMember(status) is not null ? true : await AccessTrial.RunAsync(
+            () => AdmitsAnonymousClientsAsync(options, cancellationToken),
+            async () => (await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout }, cancellationToken)).HasQuorum);
+        if (isOpen is null)
+            return [new(Severity.Note, "skipped", "Anonymous access to / was not checked, because the servers did not answer.", "Repeat the command.")];
+
+        return isOpen.Value
             ? [new(Severity.Warning, "root-acl", "Any client can change / without authenticating, and so create or delete top-level znodes.",
                 "Set up a superuser, then restrict the ACL of / with 'coordination acl', or require client certificates.")]
             : [new(Severity.Note, "root-acl", "Clients must authenticate, and each one that does can change /.",

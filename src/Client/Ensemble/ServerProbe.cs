@@ -35,7 +35,8 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
     public async Task<string> SendCommandAsync(string command, CancellationToken cancellationToken) =>
         (await TrySendAsync(command, cancellationToken)).Reply ?? "";
 
-    private async Task<(string? Reply, string? Problem)> TrySendAsync(string command, CancellationToken cancellationToken)
+    /// <summary>Sends a four-letter command, and returns either the reply or the reason why there is none.</summary>
+    public async Task<(string? Reply, string? Problem)> TrySendAsync(string command, CancellationToken cancellationToken)
     {
         using var timer = new CancellationTokenSource(timeout, time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);

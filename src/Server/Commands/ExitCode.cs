@@ -23,7 +23,7 @@ internal static class ExitCode
 
     public static int Of(Exception reason) => reason switch
     {
-        ServerConfigurationException => Configuration,
+        ServerConfigurationException or PathDeniedException => Configuration,
         DataDirectoryLockedException => DirectoryLocked,
         DataDirectoryException or CorruptLogException or CorruptSnapshotException => DataRefused,
         DiskException => DiskFailed,

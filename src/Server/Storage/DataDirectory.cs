@@ -39,6 +39,14 @@ internal sealed class DataDirectory : IDisposable
             new PendingRestore(disk, options).Settle(notes);
             return directory;
         }
+        catch (DiskException denied) when (denied.IsDenied)
+        {
+            directory.Dispose();
+            throw new DiskException(
+                denied,
+                "Make dataDir and dataLogDir writable for this process's user, for example with chown. In the Docker image, that user is 1654, "
+                + "and a new volume belongs to root unless it is mounted at /data. See docs/server/deploying.md.");
+        }
         catch
         {
             directory.Dispose();

@@ -113,8 +113,20 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// <summary>Backs up the static file. Call it once, before the first rewrite, while the file still contains the member list.</summary>
     public void BackUp()
     {
-        if (SmallFile.TryRead(disk, _static) is { } text)
+        if (SmallFile.TryRead(disk, _static) is not { } text)
+            return;
+
+        try
+        {
             Replace(BackupPath, text);
+        }
+        catch (DiskException denied) when (denied.IsDenied)
+        {
+            throw new DiskException(
+                denied,
+                $"With reconfigEnabled=true, the server stores the member list beside its zoo.cfg. Make the folder '{Path.GetDirectoryName(_static)}' "
+                + "writable for the server's user. In a container, mount the whole folder, and not read-only. See docs/server/deploying.md.");
+        }
     }
 
     /// <summary>

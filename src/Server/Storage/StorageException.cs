@@ -43,6 +43,15 @@ internal class DiskException : StorageException
         Path = path;
     }
 
+    /// <summary>Adds advice to a failure.</summary>
+    public DiskException(DiskException failure, string advice)
+        : base($"{failure.Message.TrimEnd('.')}. {advice}", failure.InnerException ?? failure)
+    {
+        Call = failure.Call;
+        Path = failure.Path;
+        Errno = failure.Errno;
+    }
+
     public string Call { get; }
 
     public string Path { get; }

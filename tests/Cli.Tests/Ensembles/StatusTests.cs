@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Coordination.Cli.Ensembles;
+using Coordination.Client;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Ensembles;
@@ -19,6 +21,23 @@ public sealed class StatusTests
         Assert.Contains($"warning: {stopped}: ", table.Error, StringComparison.Ordinal);
         Assert.Equal("standalone", json.GetProperty("servers")[0].GetProperty("role").GetString());
         (await tool.RunAsync("status", "--server", stopped)).Expect(ExitCodes.CannotConnect, "No server answered");
+    }
+
+    [Fact]
+    public async Task A_stale_port_forward_is_the_first_suspect_only_for_a_loopback_address()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        await using FaultProxy forward = FaultProxy.Start(tool.Server.ConnectionString);
+        forward.RefusesConnections = true;
+
+        CommandResult stale = await tool.RunAsync("status", "--server", forward.ConnectionString);
+
+        Assert.Matches("port forward.*stale.*repeat the command.*maxClientCnxns", stale.Expect(ExitCodes.CannotConnect).Error);
+
+        // An address without a port is not probed.
+        var remote = new EnsembleServer { Address = "zk1" };
+        Assert.StartsWith(
+            "Check whether its process", await ReachabilityCheck.AdviseAsync(new() { Servers = [remote] }, remote, Cancellation), StringComparison.Ordinal);
     }
 
     [Fact]

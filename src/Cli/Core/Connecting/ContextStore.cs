@@ -1,3 +1,5 @@
+using Coordination.Server.Storage;
+
 namespace Coordination.Cli;
 
 /// <summary>
@@ -48,7 +50,7 @@ internal sealed class ContextStore(Terminal terminal)
     /// <summary>Returns the file of an existing context that is given by name or by path.</summary>
     public string Find(string nameOrPath) =>
         !IsName(nameOrPath) ? terminal.ResolveFile(nameOrPath)
-        : Home is not null && File.Exists(FileOf(nameOrPath)) ? FileOf(nameOrPath)
+        : Home is not null && PathAccess.FileExists(FileOf(nameOrPath)) ? FileOf(nameOrPath)
         : throw new CliException(
             ExitCodes.NotFound, $"The context '{nameOrPath}' does not exist. Run 'coordination context list' to see the contexts.");
 

@@ -41,7 +41,7 @@ internal sealed class OfflineTarget
         string path = Path.GetFullPath(request.Path);
         if (System.IO.Directory.Exists(path))
             return new OfflineTarget(OptionsOf(path, request.LogDirectory), null, null);
-        if (!File.Exists(path))
+        if (!PathAccess.FileExists(path))
             throw new ServerConfigurationException($"'{path}' does not exist.");
 
         string name = Path.GetFileName(path);
@@ -86,7 +86,7 @@ internal sealed class OfflineTarget
         StorageOptions options = new() { DataDirectory = Parent(path), DataLogDirectory = logs is null ? null : Parent(Path.GetFullPath(logs)) };
         foreach (string directory in (string[])[options.SnapshotFiles, options.LogFiles])
         {
-            if (!System.IO.Directory.Exists(directory))
+            if (!PathAccess.DirectoryExists(directory))
                 throw new ServerConfigurationException($"'{path}' is not a data directory: '{directory}' does not exist.");
         }
 
