@@ -28,7 +28,7 @@ internal sealed class ApplicationPod : IAsyncDisposable
     public static async Task<ApplicationPod> StartAsync(Installation zk, string secret)
     {
         int port = LoopbackPort.Free();
-        await zk.KubectlAsync(["create", "--filename=-"], $$"""
+        await zk.KubectlForApplicationsAsync(["create", "--filename=-"], $$"""
             apiVersion: v1
             kind: Pod
             metadata: { name: {{Name}} }
@@ -60,7 +60,7 @@ internal sealed class ApplicationPod : IAsyncDisposable
     {
         IEnumerable<string> servers = Enumerable.Range(1, replicas).Select(id => $"{zk.HostOf($"{Installation.Name}-{id}")}:{zk.Ports["client"]}");
         string settings = JsonSerializer.Serialize(new { ConnectionStrings = new { Coordination = $"{string.Join(',', servers)}/{Name}" } });
-        await zk.KubectlAsync(["create", "secret", "generic", Name, $"--from-literal=appsettings.Production.json={settings}"]);
+        await zk.KubectlForApplicationsAsync(["create", "secret", "generic", Name, $"--from-literal=appsettings.Production.json={settings}"]);
         return await StartAsync(zk, Name);
     }
 

@@ -19,15 +19,18 @@ internal sealed class Installation : IAsyncDisposable
     private Workload? _workload;
     private int _connections;
 
-    private Installation(ControlPlane plane, string space)
+    private Installation(ControlPlane plane, string space, string applicationSpace)
     {
-        (_plane, Namespace, Kubelet) = (plane, space, new(plane, space));
+        (_plane, Namespace, ApplicationNamespace, Kubelet) = (plane, space, applicationSpace, new(plane, space, applicationSpace));
         _service = FaultProxy.Start(ConnectToReadyPodAsync, static () => LinkProxy.Forward());
     }
 
     public static string Chart { get; } = Path.Combine(ControlPlane.Repository, "deploy/helm/coordination");
 
     public string Namespace { get; }
+
+    /// <summary>The namespace of the applications and their Secrets.</summary>
+    public string ApplicationNamespace { get; }
 
     public string ServiceAddress => _service.ConnectionString;
 
@@ -45,7 +48,8 @@ internal sealed class Installation : IAsyncDisposable
     {
         await plane.StartAsync();
         var space = new JsonObject { ["metadata"] = new JsonObject { ["generateName"] = "test-" } };
-        var installation = new Installation(plane, (await plane.SendAsync(HttpMethod.Post, "/api/v1/namespaces", space))!.Name());
+        async Task<string> CreateNamespaceAsync() => (await plane.SendAsync(HttpMethod.Post, "/api/v1/namespaces", space))!.Name();
+        var installation = new Installation(plane, await CreateNamespaceAsync(), await CreateNamespaceAsync());
         installation._workload = new(installation.ServiceAddress);
         return installation;
     }
@@ -54,7 +58,7 @@ internal sealed class Installation : IAsyncDisposable
     public static async Task<Installation> ExpectAsync(ControlPlane plane, string space)
     {
         await plane.StartAsync();
-        return new(plane, space);
+        return new(plane, space, "default");
     }
 
     public Pod Member(int id) => Kubelet.Pods.Last(pod => pod.Spec.Name() == $"{Name}-{id}");
@@ -110,7 +114,7 @@ internal sealed class Installation : IAsyncDisposable
         ]);
         await ServesAsync(replicas);
         await Administrator.SucceedAsync("app", "add", "orders");
-        await KubectlAsync(["create", "secret", "generic", OrdersSecret, $"--from-file={Administrator.PathOf("ensemble/apps/orders")}"]);
+        await KubectlForApplicationsAsync(["create", "secret", "generic", OrdersSecret, $"--from-file={Administrator.PathOf("ensemble/apps/orders")}"]);
     }
 
     /// <summary>Writes the Secrets from the folder of <c>coordination init</c>.</summary>
@@ -133,6 +137,9 @@ internal sealed class Installation : IAsyncDisposable
 
     public async Task KubectlAsync(string[] arguments, string? input = null) =>
         OutputOf(await _plane.RunAsync("kubectl", ["--namespace", Namespace, .. arguments], input));
+
+    public async Task<string> KubectlForApplicationsAsync(string[] arguments, string? input = null) =>
+        OutputOf(await _plane.RunAsync("kubectl", ["--namespace", ApplicationNamespace, .. arguments], input));
 
     /// <summary>Runs a command in a new pod that uses the chart's image, and returns the pod after the command exits.</summary>
     public async Task<Pod> RunAsync(string[] command, params string[] options)

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>Simulates the kubelets of all nodes for one namespace, and drives its network and storage.</summary>
+/// <summary>Simulates the kubelets of all nodes for an ensemble's namespace and its applications', and drives the network and storage.</summary>
 internal sealed class Kubelet : IAsyncDisposable
 {
     private readonly TempDirectory _directory = new("coordination-kubelet-");
@@ -14,9 +14,11 @@ internal sealed class Kubelet : IAsyncDisposable
     private readonly ContainerRuntime _runtime;
     private readonly StorageDriver _storage;
     private readonly string _space;
+    private readonly string _applicationSpace;
 
-    public Kubelet(ControlPlane plane, string space)
+    public Kubelet(ControlPlane plane, string space, string applicationSpace)
     {
+        _applicationSpace = applicationSpace;
         (_plane, _space, _runtime, _storage, Network) = (plane, space, new(_directory.Path), new(plane), new(space));
         Running = RunAsync();
     }
@@ -41,8 +43,6 @@ internal sealed class Kubelet : IAsyncDisposable
     /// <summary>How many times the main loop has probed all pods.</summary>
     public int Rounds { get; private set; }
 
-    private string Api => $"/api/v1/namespaces/{_space}";
-
     /// <summary>Ends the main loop. The pods keep running, and their status in Kubernetes no longer changes.</summary>
     public async Task StopAsync()
     {
@@ -60,24 +60,27 @@ internal sealed class Kubelet : IAsyncDisposable
         _directory.Dispose();
     }
 
+    private static string ApiOf(string space) => $"/api/v1/namespaces/{space}";
+
+    private static string SpaceOf(JsonNode spec) => spec.Text("metadata.namespace")!;
+
     private async Task RunAsync()
     {
         await _runtime.PrepareAsync();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        (PodInputs? inputs, JsonNode[] services) = (null, []);
+        Dictionary<string, PodInputs> inputs = [];
+        JsonNode[] services = [];
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
             // Reload the Kubernetes objects before starting a pod, so that the pod never starts with stale data. Pods that are already
             // running see changes only after a delay, as in a real cluster.
-            JsonNode[] specs = await _plane.ListAsync($"{Api}/pods");
+            JsonNode[] specs = [.. await _plane.ListAsync($"{ApiOf(_space)}/pods"), .. await _plane.ListAsync($"{ApiOf(_applicationSpace)}/pods")];
             JsonNode[] added = [.. specs.ExceptBy(_pods.Select(static pod => pod.Spec.Uid()), static spec => spec.Uid())];
-            if (inputs is null || Rounds % 10 == 0 || added.Length > 0)
+            if (Rounds % 10 == 0 || added.Length > 0)
             {
-                JsonNode[] claims = await _plane.ListAsync($"{Api}/persistentvolumeclaims");
-                await Task.WhenAll(claims.Select(_storage.SyncAsync));
-                services = await _plane.ListAsync($"{Api}/services");
-                inputs = new(
-                    await _plane.ListAsync($"{Api}/configmaps"), await _plane.ListAsync($"{Api}/secrets?labelSelector=owner!%3Dhelm"), claims);
+                services = await _plane.ListAsync($"{ApiOf(_space)}/services");
+                foreach (string space in (string[])[_space, _applicationSpace])
+                    inputs[space] = await LoadAsync(ApiOf(space));
             }
 
             foreach (JsonNode spec in added.Where(static spec => spec.At("spec.nodeName") is not null))
@@ -93,15 +96,22 @@ internal sealed class Kubelet : IAsyncDisposable
             }
 
             Network.Publish([.. pods[true].Select(static entry => entry.Pod)], services);
-            await Task.WhenAll(pods[true].Select(entry => SyncAsync(entry.Pod, entry.Spec!, inputs)));
+            await Task.WhenAll(pods[true].Select(entry => SyncAsync(entry.Pod, entry.Spec!, inputs[SpaceOf(entry.Spec!)])));
             Rounds++;
         }
+    }
+
+    private async Task<PodInputs> LoadAsync(string api)
+    {
+        JsonNode[] claims = await _plane.ListAsync($"{api}/persistentvolumeclaims");
+        await Task.WhenAll(claims.Select(_storage.SyncAsync));
+        return new(await _plane.ListAsync($"{api}/configmaps"), await _plane.ListAsync($"{api}/secrets?labelSelector=owner!%3Dhelm"), claims);
     }
 
     private async Task SyncAsync(Pod pod, JsonNode spec, PodInputs inputs)
     {
         await pod.SyncAsync(inputs, spec.IsDeleted(), Down.Contains(spec.Name()));
-        string path = $"{Api}/pods/{spec.Name()}";
+        string path = $"{ApiOf(SpaceOf(spec))}/pods/{spec.Name()}";
         string ready = pod.IsReady ? "True" : "False";
         string? reported = spec.Each("status.conditions").FirstOrDefault(static entry => entry.Text("type") == "Ready").Text("status");
         if (spec.IsDeleted() && pod.HasEnded)

@@ -8,13 +8,13 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 internal sealed class KubernetesPage(ControlPlane plane, Installation zk)
 {
     // The functions replace fixed ports with free ones. port-forward needs a real kubelet, so it only records which stand-in serves each
-    // local port. The test kubelet runs one namespace, so the application's objects go there too.
+    // local port. The ensemble's namespace is selected, as it is after any procedure of docs/server/kubernetes-operations.md.
     private const string Prelude = """
         set -euo pipefail
+        kubectl config set-context --current --namespace=coordination >/dev/null
         kubectl() {
             case "$*" in
                 port-forward*) for pair in "${@:5}"; do echo "s/127.0.0.1:${pair%:*}\b/${forwards[$3/$4:${pair#*:}]}/g" >>ports.sed; done ;;
-                *orders-coordination* | "apply -f -") command kubectl -n coordination "$@" ;;
                 *) command kubectl "$@" ;;
             esac
         }

@@ -82,10 +82,12 @@ internal sealed class OperatorShell : IDisposable
         return result.Output;
     }
 
-    /// <summary>Runs the page's commands for a secured installation, with its namespace and its forwarded ports.</summary>
+    /// <summary>Runs the page's commands for a secured installation, with its namespaces and its forwarded ports.</summary>
     public async Task FollowAsync(string commands)
     {
         commands = commands.Replace("\\\n", "", StringComparison.Ordinal)
+            .Replace(" -n default ", $" -n {_zk.ApplicationNamespace} ", StringComparison.Ordinal)
+            .Replace("--from-file=ensemble", $"--from-file={_zk.Administrator.PathOf("ensemble")}", StringComparison.Ordinal)
             .Replace(".coordination.svc.", $".{_zk.Namespace}.svc.", StringComparison.Ordinal)
             .Replace(":2888:3888", $":{_zk.Ports["quorum"]}:{_zk.Ports["election"]}", StringComparison.Ordinal);
         commands = Regex.Replace(commands, @"127\.0\.0\.1:(?<port>228|844)(?<id>\d)", Forwarded, RegexOptions.None, Hang.Limit);

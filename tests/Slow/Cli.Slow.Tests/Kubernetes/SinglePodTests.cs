@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json.Nodes;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
@@ -7,6 +9,7 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 public sealed class SinglePodTests(ControlPlane plane)
 {
     private const string ChartDefaults = "config.tickTime=2000,config.initLimit=10,config.syncLimit=5,minReadySeconds=null";
+    private const string OneNode = @"nodeSelector.kubernetes\.io/hostname=node-1";
 
     [Fact]
     public async Task No_request_fails_while_one_pod_restarts_and_grows_to_three()
@@ -23,14 +26,29 @@ public sealed class SinglePodTests(ControlPlane plane)
         await zk.Administrator.SucceedAsync("doctor", "--strict");
 
         await shell.FollowAsync(OperatorShell.CommandsOf("Grow from one pod to three"));
+        await shell.FollowAsync(KubernetesPage.BlocksOf("Renew a certificate").Single().TrimEnd().Split('\n')[^1]);
         await application.AssertUndisturbedAsync();
         string pods = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{HostOf(zk, id)}:{zk.Ports["client"]}"));
-        string settings = await File.ReadAllTextAsync(zk.Administrator.PathOf("ensemble/apps/orders/appsettings.Production.json"), Cancellation);
+        JsonNode secret = JsonNode.Parse(await zk.KubectlForApplicationsAsync(["get", "secret", Installation.OrdersSecret, "--output=json"]))!;
+        string settings = Encoding.UTF8.GetString(Convert.FromBase64String((string)secret["data"]!["appsettings.Production.json"]!));
         Assert.Contains($"\"{pods}/apps/orders\"", settings, StringComparison.Ordinal);
         Assert.Contains("joinDelaySeconds=35\n", await zk.HelmAsync("get", "manifest", "zk"), StringComparison.Ordinal);
 
         await zk.SetNodesDownAsync(1);
         await application.AssertUndisturbedAsync();
+    }
+
+    [Fact]
+    public async Task One_pod_grows_to_three_on_one_node_in_two_upgrades()
+    {
+        await using Installation zk = await Installation.CreateAsync(plane);
+        using var shell = new OperatorShell(plane, zk);
+        await zk.InstallAsync(1, Installation.Chart, OneNode);
+
+        await shell.RunAsync(OperatorShell.CommandsOf("Grow on fewer nodes than pods"));
+
+        await zk.ServesAsync(3);
+        Assert.Equal("node-1", Assert.Single(zk.Kubelet.Pods.Select(static pod => pod.Spec.Text("spec.nodeName")).Distinct()));
     }
 
     [Fact]
@@ -45,7 +63,8 @@ public sealed class SinglePodTests(ControlPlane plane)
         int stopPods = commands.IndexOf("revision=", StringComparison.Ordinal);
 
         await shell.FollowAsync(commands[..stopPods]);
-        await zk.KubectlAsync(["create", "secret", "generic", "updated", $"--from-file={zk.Administrator.PathOf("ensemble/apps/orders")}"]);
+        await zk.KubectlForApplicationsAsync(
+            ["create", "secret", "generic", "updated", $"--from-file={zk.Administrator.PathOf("ensemble/apps/orders")}"]);
         await using ApplicationPod application = await ApplicationPod.StartAsync(zk, "updated");
         zk.Kubelet.Network.DnsCacheTime = TimeSpan.FromSeconds(30);
         await shell.RunAsync(commands[stopPods..]);
