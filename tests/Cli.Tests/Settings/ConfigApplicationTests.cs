@@ -142,7 +142,7 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
 
         CommandResult result = await RunRejectedAsync("set Name shop --app orders");
 
-        Assert.DoesNotContain("run: coordination", result.Expect(ExitCodes.Success, "began before this change").Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("run: coordination", result.Expect(ExitCodes.Success, "may have begun before this change").Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -110,6 +110,17 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_first_key_of_a_section_in_one_root_is_not_blamed_for_a_typo_in_another()
+    {
+        await SucceedAsync("set Billing:Fee 1", "set Other 1 --root /runtime");
+        using IHost host = Build(static builder => AddRuntime(builder).AddLiveOptions<Billing>("Billing").AddLiveOptions<Tenants>("Tenants"));
+        (await RunAsync($"set Billing:Fee much {Wait}")).Expect(ExitCodes.CheckFailed, "config revert 2 ");
+        await SucceedAsync($"set Other 2 --root /runtime {Wait}");
+
+        ExpectEarlierRejection(await RunAsync($"set Billing:Days 7 --root /runtime {Wait}"), "Billing");
+    }
+
+    [Fact]
     public async Task A_corrected_typo_is_not_blamed_and_a_new_one_after_the_last_correction_is()
     {
         await SucceedAsync("set Tenants:Max 1");

@@ -38,6 +38,19 @@ public sealed class ListRevertTests : IAsyncLifetime
         Assert.Equal((reverted ?? lists[^1]).Split(' '), FlagsOf((await Writer.ReadAsync()).Snapshot.Values));
     }
 
+    [Fact]
+    public async Task A_revert_works_after_an_append_that_respells_a_Boolean()
+    {
+        await Writer.ImportAsync("""{"F": [{"On": false, "Percent": 1}]}""");
+        await Writer.SetAsync("F:0:On", "true");
+        await Writer.SetAsync("F:0:Percent", "50");
+        await Writer.ImportAsync("""{"F": [{"On": true, "Percent": 50}, {"On": false}]}""");
+
+        (await RunAsync("revert 3")).Expect(ExitCodes.Success);
+
+        Assert.Equal(["1"], (await RunAsync("get F:0:Percent")).Lines);
+    }
+
     /// <summary>A step that starts with a slash is another client's write, or without a value its deletion.</summary>
     [Theory]
     [InlineData("set L:0:Rules:0:On 2; set L:0:Name x", "'L:0' has changed")]

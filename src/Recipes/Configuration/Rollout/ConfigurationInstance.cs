@@ -65,6 +65,6 @@ public sealed record ConfigurationInstance
     /// <summary>Gets the zxid of the last configuration that a rejecting instance could use, or <see langword="null"/> if it is not known.</summary>
     public long? LastGoodZxid { get; init; }
 
-    /// <summary>Gets a value indicating whether the instance already reported a rejection when the rollout began.</summary>
+    /// <summary>Gets a value indicating whether the instance already rejected this root, or the same options, when the rollout began.</summary>
     public bool RejectedBefore { get; init; }
 }

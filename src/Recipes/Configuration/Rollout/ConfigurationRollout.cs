@@ -120,13 +120,17 @@ public sealed class ConfigurationRollout
             }
         }
 
-        HashSet<string> rejecting = new(from entry in _before where entry.Report?.Rejection is not null select entry.Path.Name, StringComparer.Ordinal);
+        ILookup<string, InstanceReport?> earlier = _before.ToLookup(static entry => entry.Path.Name, static entry => entry.Report, StringComparer.Ordinal);
         return [.. WithKeyDetails(results, target)
-            .Select(instance => instance with { RejectedBefore = rejecting.Contains(instance.Id) })
+            .Select(instance => instance with { RejectedBefore = earlier[instance.Id].Any(report => HadRejected(report, instance)) })
             .OrderBy(static instance => instance.Application, StringComparer.Ordinal)
             .ThenBy(static instance => instance.Host, StringComparer.Ordinal)
             .ThenBy(static instance => instance.ProcessId)];
     }
+
+    /// <summary>A root reports a rejection only once it has a key of those options, so its first valid key can seem to cause it.</summary>
+    private static bool HadRejected(InstanceReport? earlier, ConfigurationInstance instance) =>
+        earlier?.Rejection is not null || InstanceReport.Clean(earlier?.RejectedElsewhere).Intersect(instance.HeldBack, StringComparer.Ordinal).Any();
 
     /// <summary>Adds the checked and the deleted keys. In other Spring Cloud contexts, the same key can have another value.</summary>
     private static IEnumerable<ConfigurationInstance> WithKeyDetails(List<Result> results, RolloutTarget target) =>

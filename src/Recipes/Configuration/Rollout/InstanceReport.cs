@@ -35,6 +35,9 @@ internal sealed record InstanceReport(
     /// <inheritdoc cref="ConfigurationInstance.HeldBack"/>
     public IReadOnlyList<string?>? HeldBack { get; init; }
 
+    /// <summary>The options that are rejected because of another root. Versions before 0.9.0 report none.</summary>
+    public IReadOnlyList<string?>? RejectedElsewhere { get; init; }
+
     public long? LastGoodZxid { get; init; }
 
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
@@ -102,6 +105,13 @@ internal sealed record InstanceReport(
         json.WriteStartArray("heldBack");
         Array.ForEach(Clean(HeldBack), json.WriteStringValue);
         json.WriteEndArray();
+        if (RejectedElsewhere is { Count: > 0 })
+        {
+            json.WriteStartArray("rejectedElsewhere");
+            Array.ForEach(Clean(RejectedElsewhere), json.WriteStringValue);
+            json.WriteEndArray();
+        }
+
         if (LastGoodZxid is { } zxid)
             json.WriteNumber("lastGoodZxid", zxid);
         json.WriteEndObject();

@@ -26,7 +26,7 @@ internal static class ListElements
 
         foreach (ConfigurationKeyChange later in ConfigurationKeyChange.Between(left.Values, now.Values))
         {
-            if (WrittenElementOf(later.Key) is { } changed)
+            if (WrittenElementOf(later.Key) is { } changed && !IsRespelled(later.Key, left, now))
                 throw Conflict(stored, changed, "has changed since");
         }
 
@@ -47,6 +47,10 @@ internal static class ListElements
 
         string? WrittenElementOf(string key) => ElementOf(key, known) is { } outermost && elements.TryGetValue(outermost, out string? name) ? name : null;
     }
+
+    /// <summary>A JSON Boolean is stored as <c>True</c>, so storing a whole list again can respell a <c>true</c> that was typed.</summary>
+    private static bool IsRespelled(string key, ConfigurationSnapshot left, ConfigurationSnapshot now) =>
+        bool.TryParse(left.Values.GetValueOrDefault(key), out bool before) && bool.TryParse(now.Values.GetValueOrDefault(key), out bool after) && before == after;
 
     /// <summary>Returns the element of the outermost list that contains a key, or null.</summary>
     /// <param name="known">All keys and sections.</param>
