@@ -28,7 +28,7 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     private FailureReporter? _reporter;
 
     /// <summary>Occurs after each failure of work that keeps failing. A handler runs under the lock of this tracker.</summary>
-    public event Action? Failed;
+    public event EventHandler? Failed;
 
     public ZnodePath Path => path;
 
@@ -148,7 +148,7 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
             if (after is not null)
                 _streaks.Add(name, after);
             if (after?.Reported is not null && !ReferenceEquals(before, after))
-                Failed?.Invoke();
+                Failed?.Invoke(this, EventArgs.Empty);
             if (before?.Reported == after?.Reported)
                 return;
 

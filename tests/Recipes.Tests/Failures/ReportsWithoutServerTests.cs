@@ -46,7 +46,7 @@ public sealed class ReportsWithoutServerTests
         Assert.NotEqual(plain, plain with { Name = "south" });
         Assert.NotEqual(plain, plain with { Hold = null! });
         Assert.NotEqual(plain, plain with { EndRequestedToken = hold.EndRequestedToken });
-        Assert.Equal($"Partition {{ Name = north, Hold = {hold}, EndRequestedToken = {CancellationToken.None} }}", observed.ToString());
+        Assert.Equal($"Partition {{ Name = north, Hold = {hold.GetType()}, EndRequestedToken = {typeof(CancellationToken)} }}", observed.ToString());
         Assert.Throws<ArgumentNullException>(() => plain.ReportFailure(null!));
     }
 

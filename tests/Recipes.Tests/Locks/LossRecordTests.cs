@@ -31,7 +31,7 @@ public sealed class LossRecordTests
         var log = new FakeLogger();
         FakeClient client = fixture.NewClient();
         RecipeContext context = new(client, log, new(meters), new ObservedTimeProvider());
-        IDistributedLockProvider locks = new DistributedLockProvider(context, new());
+        var locks = new DistributedLockProvider(context, new());
         await using var latch = new LeaderLatch(context, "/leader", new LeaderLatchOptions());
         IAsyncDisposable handle = kind switch
         {

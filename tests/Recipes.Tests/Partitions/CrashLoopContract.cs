@@ -39,7 +39,7 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
 
         await clock.AdvanceUntilAsync(group.UntilCountsAsync(1, 1), TimeSpan.FromMilliseconds(100));
         Assert.Single(group.Interrupted);
-        Assert.Equal(isFixed ? 1 : 2, group.Log.Problems().Count());
+        Assert.Equal(isFixed ? 1 : 2, group.Log.Problems().Length);
         Assert.Equal((1, isFixed ? 0 : 1), (group.CountOf(StandingIn), group.CountOf(CrashLoop)));
     }
 

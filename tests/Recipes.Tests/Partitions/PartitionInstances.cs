@@ -30,8 +30,8 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
     /// <summary>Whether the work of the instance with an index throws.</summary>
     public Func<int, bool> Throws { get; set; } = static _ => false;
 
-    /// <summary>Replaces the work of the instance with an index, unless it returns null.</summary>
-    public Func<int, Partition, CancellationToken, Task?> Replacement { get; init; } = static (_, _, _) => null;
+    /// <summary>Replaces the work of the second instance.</summary>
+    public Func<Partition, CancellationToken, Task>? SecondWork { get; init; }
 
     public static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(static i => $"p{i}")];
 
@@ -75,8 +75,8 @@ internal sealed class PartitionInstances(TimeProvider? time = null, string path 
     {
         int index = _instances.Count;
         var stop = new CancellationTokenSource();
-        _instances.Add((stop, partitioner.RunAsync(
-            (partition, token) => Replacement(index, partition, token) ?? WorkAsync(index, partition.Name, token), stop.Token)));
+        Func<Partition, CancellationToken, Task>? replacement = index == 1 ? SecondWork : null;
+        _instances.Add((stop, partitioner.RunAsync(replacement ?? ((partition, token) => WorkAsync(index, partition.Name, token)), stop.Token)));
     }
 
     private IOrderedEnumerable<int> Counts() => Owners.Values.CountBy(static index => index).Select(static count => count.Value).OrderDescending();

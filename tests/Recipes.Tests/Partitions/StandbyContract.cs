@@ -40,7 +40,7 @@ public abstract class StandbyContract(RecipeFixture fixture) : RecipeContract(fi
     [Fact]
     public async Task An_instance_whose_loops_all_report_failures_stands_by()
     {
-        await using PartitionInstances group = new() { Replacement = (index, partition, token) => index == 1 ? LoopAsync(partition, token) : null };
+        await using PartitionInstances group = new() { SecondWork = LoopAsync };
         group.Start(_one, Names(6));
         await group.UntilCountsAsync(6);
         group.Start(_two, Names(6), _time);

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Reactive.Linq;
 using System.Text;
 using Coordination.Client;
@@ -10,7 +11,7 @@ internal sealed class OwnerWatch(ZnodePath path) : SnapshotBuilder<PartitionOwne
 {
     private readonly Dictionary<string, string> _references = new(StringComparer.Ordinal);
     private PartitionAssignment? _assignment;
-    private IReadOnlyDictionary<string, string>? _owners;
+    private ReadOnlyDictionary<string, string>? _owners;
 
     /// <summary>Watches the owners until the client is closed. While the watch fails, they are unknown.</summary>
     public static IObservable<PartitionOwners> Observe(RecipeContext context, ZnodePath partitioner)

@@ -27,7 +27,7 @@ internal sealed class StandbyMonitor : IDisposable
         _loop = new(context, path);
         _report = new(context, path, self, failures);
         _timer = context.Time.CreateTimer(_ => OnTimer(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        failures.Failed += Schedule;
+        failures.Failed += OnFailed;
     }
 
     /// <summary>Returns the partitions that the member offers to run.</summary>
@@ -43,11 +43,13 @@ internal sealed class StandbyMonitor : IDisposable
 
     public void Dispose()
     {
-        _failures.Failed -= Schedule;
+        _failures.Failed -= OnFailed;
         lock (_gate)
             _latest = null;
         _timer.Dispose();
     }
+
+    private void OnFailed(object? sender, EventArgs arguments) => Schedule();
 
     private void Schedule()
     {
