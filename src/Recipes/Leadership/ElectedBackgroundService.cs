@@ -189,9 +189,11 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         await using CancellationTokenRegistration end = term.EndRequestedToken.UnsafeRegister(_ => BeginGrace(grace), state: null);
         try
         {
-            await term.RunAsync(failures, () => ExecuteAsync(term, ends.Token));
+            await term.BeginRun(failures).RunAsync(() => ExecuteAsync(term, ends.Token));
             if (_options.RunOncePerTerm)
             {
+                // Work that the method has started can still report.
+                term.BeginRun(failures);
                 using var over = CancellationTokenSource.CreateLinkedTokenSource(ends.Token, term.EndRequestedToken);
                 await Task.Delay(Timeout.InfiniteTimeSpan, _time, over.Token).ConfigureAwait(RetryRules.NoThrow);
             }

@@ -78,12 +78,11 @@ internal sealed class LatchTerm : LeaderTerm
 
     public override void ReportSuccess() => _run.Report(failure: null);
 
-    /// <summary>Runs the work of an elected service, whose tracker outlasts the term and receives its reports.</summary>
-    public Task RunAsync(FailureTracker failures, Func<Task> work)
+    /// <summary>Sends further reports to the tracker of an elected service, which outlasts the term.</summary>
+    public WorkRun BeginRun(FailureTracker failures)
     {
         _run.End(failure: null);
-        _run = failures.Begin(FailureTracker.Term, HandleLostToken, EndRequestedToken);
-        return _run.RunAsync(work);
+        return _run = failures.Begin(FailureTracker.Term, HandleLostToken, EndRequestedToken);
     }
 
     public override ValueTask DisposeAsync()

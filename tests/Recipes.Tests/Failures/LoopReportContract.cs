@@ -45,6 +45,27 @@ public abstract class LoopReportContract(RecipeFixture fixture) : RecipeContract
     }
 
     [Fact]
+    public async Task Work_that_runs_once_per_term_can_report_after_it_has_returned()
+    {
+        var options = new ElectedServiceOptions { RunOncePerTerm = true };
+        await using var service = new Leader { Returns = true };
+        service.Attach(new LeaderLatch(Context, "/leaders/a", options), _log, _time, options);
+        await service.StartAsync(default);
+        LeaderTerm term = await service.Term.Task.WaitAsync(Hang.Limit);
+
+        await RecipeFixture.UntilAsync(
+            async () =>
+            {
+                Fail(term.ReportFailure, times: 1);
+                return (await RecipeFixture.ChildrenAsync(_two, Directory)).Count == 1 && IsFailing;
+            },
+            "the failures are reported");
+        await service.StopAsync(default);
+
+        Assert.False(IsFailing);
+    }
+
+    [Fact]
     public async Task The_reports_of_a_latchs_term_end_with_the_term()
     {
         await using var latch = new LeaderLatch(Context, "/leaders/a", new ElectedServiceOptions());
@@ -185,10 +206,12 @@ public abstract class LoopReportContract(RecipeFixture fixture) : RecipeContract
     {
         public TaskCompletionSource<LeaderTerm> Term { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public bool Returns { get; init; }
+
         protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken)
         {
             Term.TrySetResult(term);
-            return Task.Delay(Timeout.Infinite, stoppingToken);
+            return Returns ? Task.CompletedTask : Task.Delay(Timeout.Infinite, stoppingToken);
         }
     }
 }
