@@ -42,6 +42,10 @@ app.MapPost("/devices/{id}", async (string id, string command, HttpContext conte
     if (owners.OwnerOf(id) is not { } owner || owner == self || !context.Request.Headers.TryAdd(ForwardedHeader, "1"))
         return Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
 
+    // HttpClient repeats a request without content if the connection breaks, which would hide that the command may have run.
+    if (context.Request.Headers.TransferEncoding.Count == 0)
+        context.Request.ContentLength ??= 0;
+
     // Without a connection, nothing was sent. After any other failure the command may have run, so YARP's 502 or 504 stays.
     await forwarder.SendAsync(context, owner, http);
     return context.GetForwarderErrorFeature()?.Exception is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
@@ -49,11 +53,11 @@ app.MapPost("/devices/{id}", async (string id, string command, HttpContext conte
         : Results.Empty;
 });
 
-// Call this before you stop an instance. It returns when the devices are assigned to the others. In production, require authorization.
+// Call this before you stop an instance. It waits until all devices are assigned to others. In production, require authorization.
 app.MapPost("/drain", async (CancellationToken ct) =>
 {
     listed.OnNext([]);
-    await changes.FirstAsync(latest => ids.All(id => latest.OwnerOf(id) != self)).ToTask(ct);
+    await changes.FirstAsync(latest => ids.All(id => latest.OwnerOf(id) is { } owner && owner != self)).ToTask(ct);
 });
 
 await app.RunAsync();

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
@@ -32,10 +34,22 @@ internal sealed class GatewayInstance : IAsyncDisposable
     public IEnumerable<string> Ran =>
         _process.Output.Split('\n').Where(static line => line.StartsWith("Device ", StringComparison.Ordinal)).Select(static line => line.Split(' ')[^1].Trim());
 
+    public Task WaitUntilStartedAsync() => _process.WaitForTextAsync("Application started", Hang.Limit, Cancellation);
+
+    /// <summary>Sends a command once as curl does, and returns the status.</summary>
+    public async Task<string?> SendWithoutLengthAsync(string device)
+    {
+        using var connection = new TcpClient();
+        await connection.ConnectAsync(IPAddress.Loopback, _http.BaseAddress!.Port, Cancellation);
+        await connection.Client.SendAsync(Encoding.ASCII.GetBytes($"POST /devices/{device}?command=a HTTP/1.1\r\nHost: gateway\r\n\r\n"), Cancellation);
+        using var reader = new StreamReader(connection.GetStream());
+        return (await reader.ReadLineAsync(Cancellation))?.Split(' ')[1];
+    }
+
     /// <summary>Waits until the process listens, and then keeps sending commands to it.</summary>
     public async Task StartLoadAsync()
     {
-        await _process.WaitForTextAsync("Application started", Hang.Limit, Cancellation);
+        await WaitUntilStartedAsync();
         _load = SendUntilEndedAsync();
     }
 

@@ -1,4 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Reactive.Linq;
+using Coordination.Client;
 using Coordination.Sdk.Slow.Tests;
 using Coordination.Server;
 using Coordination.Testing;
@@ -56,6 +59,41 @@ public sealed class GatewaySampleTests : IAsyncLifetime
         Assert.Equal(
             _all.SelectMany(static instance => instance.Accepted).Order(StringComparer.Ordinal),
             _all.SelectMany(static instance => instance.Ran).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_command_without_a_length_gets_502_if_its_owner_dies_after_receiving_it()
+    {
+        using var owner = new TcpListener(IPAddress.Loopback, 0);
+        owner.Start();
+        using var stop = new CancellationTokenSource();
+        await using var client = new CoordinationClient(new() { ConnectionString = _server.ConnectionString });
+        string[] devices = [.. Enumerable.Range(1, GatewayInstance.Devices).Select(static number => $"{number}")];
+        string address = $"http://{owner.LocalEndpoint}";
+        Task running = client.CreatePartitioner("/workers/devices", Observable.Return(devices), new() { Identity = address })
+            .RunAsync(static (_, token) => Task.Delay(Timeout.Infinite, token), stop.Token);
+        var gateway = new GatewayInstance(_server.ConnectionString);
+        _all.Add(gateway);
+        await gateway.WaitUntilStartedAsync();
+        PartitionOwners owners = await client.ObservePartitionOwners("/workers/devices")
+            .FirstAsync(latest => latest.Identities?.Values.Count(identity => identity == address) == devices.Length / 2).Timeout(Hang.Limit);
+        string device = Array.Find(devices, name => owners.OwnerOf(name) == address)!;
+        Task dying = DieAsync(owner);
+
+        string? status = null;
+        await Eventually.HoldsAsync(
+            async () => (status = await gateway.SendWithoutLengthAsync(device)) != "503" || dying.IsCompleted, () => $"The status is {status}.");
+
+        Assert.Equal("502", status);
+        await stop.CancelAsync();
+        await running.WaitAsync(Hang.Limit, Cancellation);
+    }
+
+    private static async Task DieAsync(TcpListener owner)
+    {
+        using Socket connection = await owner.AcceptSocketAsync(Cancellation);
+        await connection.ReceiveAsync(new byte[4096], Cancellation);
+        owner.Stop();
     }
 
     private static bool IsEven(string[] owners) =>
