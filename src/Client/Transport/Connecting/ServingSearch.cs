@@ -4,8 +4,9 @@ namespace Coordination.Client;
 /// Looks for a serving member on new connections, while the client's own connection is silent or its member has no quorum.
 /// </summary>
 /// <param name="lacksQuorum">Whether the member has reported that it has no quorum. Otherwise the connection is silent.</param>
-/// <param name="limit">How long the connection may show no serving member. Half of it has passed at <paramref name="startedAt"/>.</param>
-internal sealed class ServingSearch(Candidate own, bool lacksQuorum, AddressOrder addresses, TimeSpan limit, TimeSpan startedAt)
+/// <param name="limit">How long the connection may show no serving member.</param>
+/// <param name="silence">How long it has shown none at <paramref name="startedAt"/>.</param>
+internal sealed class ServingSearch(Candidate own, bool lacksQuorum, AddressOrder addresses, TimeSpan limit, TimeSpan silence, TimeSpan startedAt)
 {
     // The address of a single server may lead to any member, and some of its probes then reach the one that has failed.
     private const int ProbesOfSharedAddress = 3;
@@ -24,8 +25,8 @@ internal sealed class ServingSearch(Candidate own, bool lacksQuorum, AddressOrde
     private TimeSpan _polledAt = startedAt;
 
     // The times below count from the connection's last sign of a serving member, without pauses of this process.
-    private TimeSpan _waited = limit / 2;
-    private TimeSpan _nextRound = limit / 2;
+    private TimeSpan _waited = silence;
+    private TimeSpan _nextRound = silence;
     private TimeSpan? _firstAnswer;
     private (Probe Probe, TimeSpan LeaveAt)? _found;
 

@@ -5,7 +5,7 @@ namespace Coordination.Client;
 /// That order rules out a break of the whole network, after which an old connection can take seconds to retransmit.
 /// </summary>
 /// <remarks>Waits are counted in polls, so that a pause of this process does not count against the server.</remarks>
-/// <param name="limit">How long the server may be silent. Half of it has passed at <paramref name="startedAt"/>.</param>
+/// <param name="limit">How long the server may be silent. At least half of it has passed at <paramref name="startedAt"/>.</param>
 internal sealed class SilenceCheck(Candidate suspect, AddressOrder addresses, TimeSpan limit, TimeSpan startedAt)
 {
     // A server that is only busy answers within these polls, and the other servers are then left alone.

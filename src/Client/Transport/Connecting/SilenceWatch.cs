@@ -21,6 +21,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private TimeSpan? _searchAt;
     private HangCheck? _hang;
     private bool _needsAddresses;
+    private ReplyPace _pace = new();
 
     /// <summary>When to call <see cref="Poll"/>, or null if the client is not waiting for the server.</summary>
     public TimeSpan? DueAt => Earlier(Earlier(_checkAt, _searchAt), _hang?.DueAt);
@@ -42,6 +43,9 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
 
     private TimeSpan Limit => IsConnecting ? _connectLimit : _lastHeartbeat.Timeout;
 
+    /// <summary>How long to wait before the first probe. That is half of the limit, or up to twice the limit on a link that keeps answering slowly.</summary>
+    private TimeSpan Patience => IsConnecting || _lacksQuorum || _pace.Usual < Limit / 2 ? Limit / 2 : Durations.Min(_pace.Usual, 2 * Limit);
+
     private Candidate Own => new(_connection!.EndPoint, _connection.Host);
 
     /// <summary>Starts or stops the time limit.</summary>
@@ -58,17 +62,18 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
         if (heartbeat.IsKnown)
             _lastHeartbeat = heartbeat;
         Follow(connection, heartbeat.QuorumLostAt is not null, now);
+        _pace.Observe(awaitsResponse || IsConnecting, now);
 
         bool awaitsMember = awaitsResponse && heartbeat.IsKnown;
         bool awaitsAttempt = IsConnecting && !_wasFoundAlive && !MustFinishResume;
         if (HasAlternatives && (awaitsMember || awaitsAttempt))
-            _checkAt ??= now + (Limit / 2);
+            _checkAt ??= now + Patience;
         else
             StopCheck();
 
         bool mayBeShared = IsConnecting && isSuspect;
         if (_lastHeartbeat.AnswersProbes && (_lacksQuorum || awaitsMember || mayBeShared))
-            _searchAt ??= (heartbeat.QuorumLostAt ?? now) + (Limit / 2);
+            _searchAt ??= (heartbeat.QuorumLostAt ?? now) + Patience;
         else
             StopSearch();
     }
@@ -105,12 +110,15 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
         if (isNew)
         {
             (_connection, _wasFoundAlive) = (connection, false);
+            _pace = new();
             _hasSeveralAddresses = connection is not null && addresses.HasSeveralAddresses(connection.Host);
         }
         else if (connection is null || connection.Progress == _progress)
         {
             return;
         }
+
+        _pace.Answered(now);
 
         // A member without a quorum still sends heartbeats, and at first it also answers pings and reads.
         if (isNew || !(lacksQuorum && _lacksQuorum))
@@ -146,7 +154,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private Candidate? PollSearch(TimeSpan now)
     {
         _needsAddresses |= _search is null && _lacksQuorum;
-        _search ??= new(Own, _lacksQuorum, addresses, Limit, now);
+        _search ??= new(Own, _lacksQuorum, addresses, Limit, Patience, now);
         _searchAt = now + Probe.PollInterval;
         return _search.Poll(now);
     }

@@ -186,6 +186,67 @@ public sealed class LeavingTests
         AssertAllStay(network, maxProbes: 0);
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public void Clients_stop_probing_a_slow_link_that_keeps_answering(bool hasOneAddress, int roundTripSeconds)
+    {
+        VirtualNetwork network = Connect(hasOneAddress);
+        Array.ForEach(network.Members, member => member.RoundTrip = TimeSpan.FromSeconds(roundTripSeconds));
+        network.Run(3 * roundTripSeconds);
+        int probes = network.Clients.Sum(static client => client.ProbeCount);
+
+        AssertAllStay(network);
+
+        Assert.Equal(probes, network.Clients.Sum(static client => client.ProbeCount));
+    }
+
+    [Fact]
+    public void A_client_that_connects_over_a_slow_link_never_probes()
+    {
+        VirtualNetwork network = new(seed: 1, hasOneAddress: true);
+        Array.ForEach(network.Members, static member => member.RoundTrip = TimeSpan.FromSeconds(1));
+        network.AddClients(1);
+        network.Run(5);
+
+        AssertAllStay(network, maxProbes: 0);
+    }
+
+    [Theory]
+    [InlineData(true, 1, 0)]
+    [InlineData(false, 1, 0)]
+    [InlineData(true, 5, 1)]
+    [InlineData(false, 5, 1)]
+    public void One_slow_answer_or_an_earlier_slow_link_does_not_delay_the_reaction_to_a_silent_member(bool hasOneAddress, int slowAnswers, int quickSeconds)
+    {
+        VirtualNetwork network = Connect(hasOneAddress);
+        VirtualClient[] affected = [.. network.ClientsOf(network.Members[0])];
+        network.Members[0].RoundTrip = TimeSpan.FromSeconds(1);
+        network.Run(slowAnswers - 0.5);
+        network.Members[0].RoundTrip = network.Members[1].RoundTrip;
+        network.Run(0.52 + quickSeconds);
+
+        network.Members[0].IsFrozen = true;
+        network.Run(8);
+
+        AssertOnlyTheseLeft(network, affected, hasOneAddress ? Target : TimeSpan.FromSeconds(1.7));
+    }
+
+    [Fact]
+    public void Clients_on_a_slow_link_leave_a_silent_member_before_their_deadline()
+    {
+        VirtualNetwork network = Connect();
+        VirtualClient[] affected = [.. network.ClientsOf(network.Members[0])];
+        Array.ForEach(network.Members, static member => member.RoundTrip = TimeSpan.FromSeconds(0.8));
+        network.Run(5);
+
+        network.Members[0].IsFrozen = true;
+        network.Run(15);
+
+        Assert.All(affected, static client => Assert.InRange(client.LongestWait, TimeSpan.Zero, TimeSpan.FromSeconds(14)));
+    }
+
     [Fact]
     public void Clients_stay_with_a_member_whose_event_loop_is_busy()
     {
