@@ -53,7 +53,7 @@ internal sealed class ServerFeature(string name, Func<EnsembleServer, bool> isEn
     public async Task<EnsembleStatus> RequireAsync(Invocation call, Option<bool> skipUnreachable, CancellationToken cancellationToken)
     {
         EnsembleStatus status = await ReadStatusAsync(call, cancellationToken);
-        if (!HasAnswer(status))
+        if (!HasAnswer(status) || status.Servers.Any(static server => server.MetricsProblem is not null))
             throw NoAnswer($"the ensemble enforces {name}");
         if (NotEnforcing(status) is [_, ..] servers)
             throw Refusal($"{string.Join(", ", servers)} does not enforce {name}, or does not report it. {advice}");

@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Certificates;
 using Coordination.Server.Network;
-using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Authorities;
 
@@ -16,7 +15,8 @@ internal sealed class AuthorityStatusCommand : CliCommand
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
-        Replacement? replacement = PathAccess.DirectoryExists(folder.ReplacementDirectory) ? Replacement.Find(folder) : null;
+        Replacement? replacement = Replacement.Find(folder);
+        string? denial = Replacement.Denial(folder);
         TrustSurvey survey = await TrustSurvey.ReadAsync(call.Connection, cancellationToken);
         Row[] rows =
         [
@@ -25,10 +25,13 @@ internal sealed class AuthorityStatusCommand : CliCommand
         ];
         string[] unknown = [.. survey.Unknown, .. ReplacementChecks.NotServing(survey)];
         string? next = replacement is null ? null : NextStep(replacement, survey);
+        string idle = denial is null ? "No replacement is in progress." : "Whether a replacement is in progress is unknown.";
         call.Output.Result(
             new { Authorities = rows, Next = next, Unknown = unknown },
-            [.. rows.SelectMany(Describe), next is null ? "No replacement is in progress." : $"Next, run: coordination authority {next}"]);
+            [.. rows.SelectMany(Describe), next is null ? idle : $"Next, run: coordination authority {next}"]);
         Array.ForEach(unknown, call.Output.Warning);
+        if (denial is not null)
+            call.Output.Warning(denial);
         return unknown.Length == 0 ? ExitCodes.Success : ExitCodes.CheckFailed;
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Cli.Applications;
 using Coordination.Cli.Certificates;
+using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Authorities;
 
@@ -48,6 +49,20 @@ internal sealed class Replacement(EnsembleFolder folder)
         folder.ClientDirectories.Select(static directory => Path.Combine(directory, TrustFile.Servers)).Where(File.Exists).Prepend(folder.RootFile);
 
     public static Replacement? Find(EnsembleFolder folder) => File.Exists(PathIn(folder, OldName)) ? new(folder) : null;
+
+    /// <summary>Returns the reason why <see cref="Find"/> cannot see a replacement, or null if it can.</summary>
+    public static string? Denial(EnsembleFolder folder)
+    {
+        try
+        {
+            PathAccess.FileExists(PathIn(folder, OldName));
+            return null;
+        }
+        catch (PathDeniedException e)
+        {
+            return e.Message;
+        }
+    }
 
     public static Replacement Open(EnsembleFolder folder) => Find(folder) ?? throw new CliException(
         ExitCodes.NotFound,

@@ -71,8 +71,11 @@ internal static class SecurityChecks
         if (!acl.Entries.Any(static entry => entry.Scheme == "world" && (entry.Permissions & Changes) != Permissions.None))
             return [];
 
+        // A silent member would delay each attempt.
+        string[] answering = [.. from server in status.Servers where server.Role != ServerRole.Unreachable select server.Address];
+        string servers = answering is [] ? options.ConnectionString : string.Join(',', answering);
         bool? isOpen = options.Tls.Enabled && PlainMember(status) is not null ? true : await AccessTrial.RunAsync(
-            () => AdmitsAnonymousClientsAsync(options, cancellationToken),
+            () => AdmitsAnonymousClientsAsync(options, servers, cancellationToken),
             async () => (await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout }, cancellationToken)).HasQuorum);
         if (isOpen is null)
             return [new(Severity.Note, "skipped", "Anonymous access to / was not checked, because the servers did not answer.", "Repeat the command.")];
@@ -90,14 +93,14 @@ internal static class SecurityChecks
         status.Configuration?.Members.FirstOrDefault(static member => member.ClientAddress is not null);
 
     /// <summary>Tests for anonymous access by attempting a read without the client certificate and the credentials.</summary>
-    private static async Task<bool> AdmitsAnonymousClientsAsync(CoordinationOptions own, CancellationToken cancellationToken)
+    private static async Task<bool> AdmitsAnonymousClientsAsync(CoordinationOptions own, string servers, CancellationToken cancellationToken)
     {
         if (own is { Tls.CertificateFile: null, Credentials.Count: 0, Sasl.Mechanism: SaslMechanism.None })
             return true;
 
         await using var anonymous = new CoordinationClient(new()
         {
-            ConnectionString = own.ConnectionString,
+            ConnectionString = servers,
             OperationTimeout = own.ConnectTimeout,
             Tls = new() { Enabled = own.Tls.Enabled, AuthoritiesFile = own.Tls.AuthoritiesFile, ServerName = own.Tls.ServerName },
         });

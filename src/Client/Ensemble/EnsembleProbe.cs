@@ -41,43 +41,20 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         }
 
         EnsembleServer? leader = new EnsembleStatus { Servers = servers }.Leader;
-        EnsembleServer[] complete = await Task.WhenAll(servers.Select((server, i) => AddDetailsAsync(
-            probes[i], server with { Id = probes[i].Id, Lag = StatusReplies.Lag(server, leader) }, options, cancellationToken)));
+        EnsembleServer[] complete = await Task.WhenAll(servers.Select(async (server, i) => (await AddMetricsAsync(probes[i], server, options, cancellationToken)) with
+        {
+            Id = probes[i].Id,
+            Lag = StatusReplies.Lag(server, leader),
+            Diagnostics = options.IncludeDiagnostics && MayHaveDiagnostics(server)
+                ? StatusReplies.ParseMetrics(await probes[i].SendCommandAsync("diag", cancellationToken))
+                : server.Diagnostics,
+        }));
         return new()
         {
             Servers = [.. complete.Select(StatusReplies.WithReportedId).OrderBy(static server => server.Id ?? long.MaxValue)
                 .ThenBy(static server => server.Address, StringComparer.Ordinal)],
             Configuration = configuration,
         };
-    }
-
-    /// <summary>
-    /// A server replies even to a command that it does not allow. One that stops answering is therefore unreachable, because empty details
-    /// would say that it lacks every feature.
-    /// </summary>
-    private static async Task<EnsembleServer> AddDetailsAsync(
-        ServerProbe probe, EnsembleServer server, EnsembleStatusOptions options, CancellationToken cancellationToken)
-    {
-        if (options.IncludeMetrics && server.Problem is null)
-        {
-            (string? reply, string? problem) = await probe.TrySendAsync("mntr", cancellationToken);
-            if (reply is null)
-                return Unreachable(problem);
-            server = server with { Metrics = StatusReplies.ParseMetrics(reply) };
-        }
-
-        if (options.IncludeDiagnostics && MayHaveDiagnostics(server))
-        {
-            (string? reply, string? problem) = await probe.TrySendAsync("diag", cancellationToken);
-            if (reply is null && server.Problem is null)
-                return Unreachable(problem);
-            server = server with { Diagnostics = StatusReplies.ParseMetrics(reply ?? "") };
-        }
-
-        return server;
-
-        EnsembleServer Unreachable(string? reason) =>
-            new() { Address = server.Address, Id = server.Id, CertificateExpiry = server.CertificateExpiry, Problem = reason };
     }
 
     private static bool IsServingMember(EnsembleServer server) =>
@@ -90,6 +67,17 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
     private static bool MayHaveDiagnostics(EnsembleServer server) => server.Version is { } version
         ? version.Contains("-coordination-", StringComparison.Ordinal) && !version.Contains("-coordination-0.1.", StringComparison.Ordinal)
         : server.Role == ServerRole.NotServing;
+
+    private static async Task<EnsembleServer> AddMetricsAsync(
+        ServerProbe probe, EnsembleServer server, EnsembleStatusOptions options, CancellationToken cancellationToken)
+    {
+        if (!options.IncludeMetrics || server.Problem is not null)
+            return server;
+
+        // A server replies even to a command that it does not allow.
+        (string? reply, string? problem) = await probe.TrySendAsync("mntr", cancellationToken);
+        return server with { Metrics = StatusReplies.ParseMetrics(reply ?? ""), MetricsProblem = problem };
+    }
 
     private async Task ReadConfigurationAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {

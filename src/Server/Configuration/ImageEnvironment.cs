@@ -40,7 +40,9 @@ internal sealed class ImageEnvironment(IDictionary environment)
     private string? this[string variable] => (environment[variable] as string)?.Trim() is { Length: > 0 } value ? value : null;
 
     /// <summary>Returns the <c>zoo.cfg</c> that is mounted where the image expects it, or null.</summary>
-    public string? FindFile() => IsSet && Path.Combine(this["ZOO_CONF_DIR"] ?? "/conf", "zoo.cfg") is var file && File.Exists(file) ? file : null;
+    /// <exception cref="PathDeniedException">The folder may hold one. A start without it could leave the server unprotected.</exception>
+    public string? FindFile() =>
+        IsSet && Path.Combine(this["ZOO_CONF_DIR"] ?? "/conf", "zoo.cfg") is var file && PathAccess.FileExists(file) ? file : null;
 
     /// <summary>
     /// Reports an error for each of Bitnami's unsupported security variables that is turned on. If there is a <c>zoo.cfg</c>, only warns,

@@ -24,7 +24,7 @@ internal sealed class ContextStore(Terminal terminal)
         set => PrivateFile.Write(CurrentFile, value + "\n");
     }
 
-    public IEnumerable<string> Names => Home is not null && Directory.Exists(Folder)
+    public IEnumerable<string> Names => Home is not null && PathAccess.DirectoryExists(Folder)
         ? Directory.EnumerateFiles(Folder, "*.json").Select(static file => Path.GetFileNameWithoutExtension(file)).Where(IsName)
             .Order(StringComparer.Ordinal)
         : [];

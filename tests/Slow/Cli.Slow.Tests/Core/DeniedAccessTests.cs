@@ -44,6 +44,31 @@ public sealed class DeniedAccessTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_images_server_does_not_start_without_a_configuration_that_it_may_not_read()
+    {
+        string folder = Directory.CreateDirectory(_tool.Directory.Combine("conf")).FullName;
+        Restrict(folder, UnixFileMode.None);
+        string[] arguments = [.. Unprivileged([])[..^1], .. ServerProgram.Command];
+        ProcessOptions options = OptionsWith(new(StringComparer.Ordinal)
+        {
+            ["ZOO_CONF_DIR"] = folder,
+            ["ZOO_DATA_DIR"] = _tool.Directory.Combine("data"),
+            ["ZOO_CFG_EXTRA"] = $"clientPortAddress=127.0.0.1 clientPort={LoopbackPort.Free()} admin.enableServer=false",
+        });
+
+        Expect(await ProcessRunner.RunAsync("setpriv", arguments, options, Cancellation), ExitCodes.Usage, "zoo.cfg is denied");
+    }
+
+    [Fact]
+    public async Task Contexts_that_may_not_be_listed_are_not_reported_as_none()
+    {
+        string folder = Directory.CreateDirectory(_tool.Directory.Combine("settings")).FullName;
+        Restrict(folder, UnixFileMode.None);
+
+        Expect(await RunAsync(["context", "list"], new(StringComparer.Ordinal) { ["COORDINATION_CONFIG_DIR"] = folder }), ExitCodes.Usage, "is denied");
+    }
+
+    [Fact]
     public async Task An_unreadable_backup_is_reported_with_the_remedy()
     {
         string file = _tool.Directory.Combine("monday.snapshot");
