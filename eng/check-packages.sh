@@ -134,7 +134,7 @@ config = re.search(r"```xml\n(.*?)```", open("README.md", encoding="utf-8").read
 open(f"{output}/user/nuget.config", "w").write(config.replace("<packageSources>", '<packageSources><add key="nuget.org" value="public" />'))
 PYTHON
 find "$output/application/packages" -name '*.nupkg' ! -name 'coordination.*' -exec cp {} "$output/user/public" \;
-commands=$(sed -n -E "s|/path/to/feed|$output|; s|--global|--tool-path tools|; /^dotnet (tool install|add package) /p" README.md)
+commands=$(sed -n -E "s|artifacts/feed|$output|; s|--global|--tool-path tools|; /^dotnet (tool install|add package) /p" README.md)
 cd "$output/user"
 export COORDINATION_CONFIG_DIR=$output/settings NUGET_PACKAGES=$output/cache
 echo '<Project Sdk="Microsoft.NET.Sdk.Web"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>' >User.csproj
