@@ -11,12 +11,11 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
     /// <summary>Whether an instance rejects something only since the change, or nothing suggests an older cause.</summary>
     public bool IsThisChange => Array.Exists(_rejecting, IsNew) || !Array.Exists(_rejecting, instance => IsOlder(instance) || MayBeOlder(instance));
 
-    /// <summary>Returns the instances with their verdicts on the change alone. Those that reject only since the change come first.</summary>
+    /// <summary>Returns the instances. Those that reject only since the change come first, with the reason that it added.</summary>
     public ConfigurationInstance[] ForThisChange() =>
     [
         .. _rejecting.Where(IsNew).OrderBy(static instance => instance.RejectedBefore).Select(WithNewReason),
-        .. instances.Where(instance => instance.State != RolloutState.Rejected || !IsNew(instance))
-            .Select(instance => IsOlder(instance) && HasTaken(instance) ? instance with { State = RolloutState.Applied } : instance),
+        .. instances.Where(instance => instance.State != RolloutState.Rejected || !IsNew(instance)),
     ];
 
     /// <summary>Names the rejections that the instances reported before a change that is rejected too.</summary>
@@ -33,8 +32,14 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
         ConfigurationInstance[] others = Array.FindAll(_rejecting, instance => !HasTaken(instance));
         if (commit.Changes.Count == 0)
             return "The configuration already had these values.";
+
+        // The options that are held back may read the same keys as the valid ones, and a failed binding does not show which.
         if (others is [])
-            return Invariant($"This change is in effect on {instances.Count(HasTaken)} of {all}.");
+        {
+            return Invariant($"This change is in effect on {instances.Count(HasTaken)} of {all}, ")
+                + $"except in the options that are held back: {HeldBackBy(_rejecting)}.";
+        }
+
         if (Array.Exists(others, static instance => instance.HeldBack.Count == 0))
             return Invariant($"This change is stored, but may have no effect on {others.Length} of {all}.");
 
@@ -88,7 +93,7 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
             && (instance.HeldBack.Count == 0 || NewlyHeldBack(instance).Length > 0);
     }
 
-    /// <summary>Whether the instance applied the configuration, or created valid options from every changed key.</summary>
+    /// <summary>Whether the instance applied the configuration, or created some valid options from every changed key.</summary>
     private bool HasTaken(ConfigurationInstance instance) => instance.State == RolloutState.Applied
         || (instance is { State: RolloutState.Rejected, HeldBack.Count: > 0 }
             && !commit.Changes.Select(static change => change.Key).Except(instance.Checked, StringComparer.OrdinalIgnoreCase).Any());

@@ -68,7 +68,7 @@ public sealed class OlderRejectionTests : IAsyncLifetime
 
         string[] lines = VerdictOf(await RunAsync("set Billing:Fee 4"));
 
-        Assert.Equal("This change is in effect on 2 of 2 instances.", lines[0]);
+        Assert.Equal("This change is in effect on 2 of 2 instances, except in the options that are held back: Tenants.", lines[0]);
         Assert.Matches($"^error: A rejection began before this change on 2 instances .*: {Older}$", lines[1]);
         Assert.All(_hosts, static host => Assert.Equal(4, FeeOf(host)));
         CommandResult json = (await RunAsync("set Billing:Fee 5 --json")).Expect(ExitCodes.CheckFailed);
@@ -92,6 +92,30 @@ public sealed class OlderRejectionTests : IAsyncLifetime
         Assert.Contains("began before this change", lines[1], StringComparison.Ordinal);
         await Eventually.HoldsAsync(() => Task.FromResult(FeeOf(_hosts[0]) == 1), static () => "The fee has changed.");
     }
+
+    [Fact]
+    public async Task A_change_that_valid_and_held_back_options_both_read_names_those_that_miss_it()
+    {
+        await StartAsync(BillingTwice);
+        await RunAsync("set Billing:Days many");
+
+        string[] lines = VerdictOf(await RunAsync("set Billing:Fee 5"));
+
+        Assert.Equal("This change is in effect on 1 of 1 instance, except in the options that are held back: Billing.", lines[0]);
+        Assert.Equal((1, 5), (FeeOf(_hosts[0]), _hosts[0].Services.GetRequiredService<IOptionsMonitor<Pricing>>().CurrentValue.Fee));
+    }
+
+    [Fact]
+    public async Task An_instance_whose_held_back_options_miss_a_rejected_change_does_not_count_as_applied()
+    {
+        await StartAsync(BillingTwice, static builder => builder.AddLiveOptions<Pricing>("Billing").Services
+            .AddOptions<Pricing>().Validate(static pricing => pricing.Fee < 5, "The fee is too high."));
+        await RunAsync("set Billing:Days many");
+
+        (await RunAsync("set Billing:Fee 5")).Expect(ExitCodes.CheckFailed, "0 applied, 2 rejected");
+    }
+
+    private static void BillingTwice(ICoordinationBuilder builder) => builder.AddLiveOptions<Billing>("Billing").AddLiveOptions<Pricing>("Billing");
 
     private static void Both(ICoordinationBuilder builder) => builder.AddLiveOptions<Tenants>("Tenants").AddLiveOptions<Billing>("Billing");
 
@@ -125,4 +149,9 @@ public sealed class OlderRejectionTests : IAsyncLifetime
 
     private Task<CommandResult> RunAsync(string command) =>
         _tool.RunAsync(["config", .. command.Split(' '), "--wait", $"{(int)Hang.Limit.TotalSeconds}s"]);
+
+    public sealed class Pricing
+    {
+        public int Fee { get; set; }
+    }
 }
