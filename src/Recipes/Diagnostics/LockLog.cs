@@ -37,7 +37,7 @@ internal static partial class LockLog
         string holderTraceId, long fencingToken);
 
     [LoggerMessage(3018, LogLevel.Warning,
-        "A quota or a size limit refused a znode of the lock {Path}. To save space, this client no longer records a handler's endpoint or its "
+        "A quota or a size limit leaves too little space for the lock {Path}. This client therefore does not record a handler's endpoint or its "
         + "other locks, so deadlocks between callers are not named. Raise the limit, and restart the application.")]
-    public static partial void WaitNotesRefused(this ILogger logger, ZnodePath path, Exception exception);
+    public static partial void WaitNotesRefused(this ILogger logger, ZnodePath path, Exception? exception);
 }

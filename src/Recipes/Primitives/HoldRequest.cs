@@ -92,7 +92,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             call.HasEntered = true;
             Entered?.Invoke();
             string? holder = HolderAtEntry(arrival, call);
-            (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
+            (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, notes, reservation, call, position, cancellationToken);
             if (outcome == WaitOutcome.Canceled)
                 throw new OperationCanceledException(cancellationToken);
             if (outcome == WaitOutcome.Behind && holder is not null)
@@ -123,7 +123,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
     /// <summary>Waits until the contender holds, times out, is canceled or is gone. Unless it holds, its znode is deleted.</summary>
     private async ValueTask<(Hold? Hold, WaitOutcome Outcome)> WaitAsync(
-        QueueArrival arrival, ISessionReservation reservation, LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
+        QueueArrival arrival, WaitNotes notes, ISessionReservation reservation, LockCall call, IProgress<int>? position,
+        CancellationToken cancellationToken)
     {
         Contender contender = arrival.Contender;
         string? firstAtEntry = contender.Waiter?.Queue.First;
@@ -132,6 +133,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         try
         {
             using LongWaitWatch? watch = LongWaitWatch.Start(context, Queue, arrival, call.Limit.Length);
+            await ClientState.Of(context.Client).WaitNotes.CheckSpaceAsync(context, contender, notes).WaitAsync(cancellationToken);
             WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
                 ? Queue.WaitUntilFirstAsync(arrival, call.Limit, call.Span, cancellationToken)
                 : WaitWithSideWorkAsync(arrival, call, position, cancellationToken));

@@ -7,6 +7,8 @@ namespace Coordination.Recipes.Tests;
 /// <summary>What a contender's data says about its caller's other locks, and that this never costs a lock.</summary>
 public sealed class WaitNotesTests : LockCallers
 {
+    private static int PlainBytes => $"{Me} application=Coordination.Recipes.Tests".Length;
+
     [Fact]
     public async Task Only_a_lock_inside_others_names_them_and_a_custom_identity_names_none()
     {
@@ -39,21 +41,57 @@ public sealed class WaitNotesTests : LockCallers
     }
 
     [Theory]
+    [InlineData("", "/locks")]
+    [InlineData("/shop", "/shop")]
+    [InlineData("/shop", "/shop/locks/accounts")]
+    public async Task Nested_locks_leave_the_rest_of_a_tight_quota_to_other_clients_and_other_writes(string chroot, string limited)
+    {
+        await using EmbeddedServer server = await StartEnforcingAsync();
+        await using CoordinationClient first = FrozenTime.CreateClient(server.ConnectionString + chroot);
+        await using CoordinationClient second = FrozenTime.CreateClient(server.ConnectionString + chroot);
+        await SetQuotaAsync(server, limited, (4 * PlainBytes) + 5);
+        using var label = WorkLabel.Enter(static name => new(LockWorkKind.Handler, (string)name), "POST /pay");
+
+        await using IDistributedLockHandle outer = await LocksOf(first).CreateLock("accounts/1").AcquireAsync();
+        await using IDistributedLockHandle inner = await LocksOf(first).CreateLock("accounts/2").AcquireAsync();
+        await using IDistributedLockHandle other = await LocksOf(second).CreateLock("accounts/3").AcquireAsync();
+
+        await first.CreateAsync("/locks/accounts/data", new byte[PlainBytes]);
+        Assert.Equal(2, Messages(3018).Length);
+    }
+
+    [Fact]
+    public async Task A_quota_with_free_space_keeps_the_notes_and_is_asked_once()
+    {
+        await using EmbeddedServer server = await StartEnforcingAsync();
+        await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString);
+        await SetQuotaAsync(server, "/locks", 4096);
+        using var label = WorkLabel.Enter(static name => new(LockWorkKind.Handler, (string)name), "POST /pay");
+
+        await using IDistributedLockHandle first = await HoldElsewhereAsync(LocksOf(client), "a");
+        await client.CreateAsync("/locks/data", new byte[3000]);
+        await using IDistributedLockHandle second = await HoldElsewhereAsync(LocksOf(client), "b");
+
+        Assert.Equal(["a", "b", "data"], (await client.GetChildrenAsync("/locks")).Names.Order(StringComparer.Ordinal));
+        foreach (string name in (string[])["a", "b"])
+            Assert.Equal("POST /pay", (await LocksOf(client).CreateLock(name).InspectAsync()).Holder!.Work!.Name);
+        Assert.Empty(Messages(3018));
+    }
+
+    [Theory]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(10)]
+    [InlineData(200)]
     public async Task A_quota_that_fits_only_plain_znodes_grants_all_their_locks(int count)
     {
-        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
+        await using EmbeddedServer server = await StartEnforcingAsync();
         await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString);
-        int room = (count * $"{Me} application=Coordination.Recipes.Tests".Length) + 5;
-        await client.CreateAsync("/locks");
-        await client.CreateOrSetAsync("/zookeeper/quota/locks/zookeeper_limits", FormattableString.Invariant($"count=-1,bytes=-1=;byteHardLimit={room}"));
-        await client.CreateOrSetAsync("/zookeeper/quota/locks/zookeeper_stats", "count=0,bytes=0");
+        await SetQuotaAsync(server, "/locks", (count * PlainBytes) + 5);
         IDistributedLockProvider locks = LocksOf(client);
         using var label = WorkLabel.Enter(static name => new(LockWorkKind.Handler, (string)name), "POST /pay");
 
-        // The notes of the first locks fit, and take the space of the later ones.
+        // In the largest quota, the notes of the first locks fit, and take the space of the later ones.
         await using IDistributedCompositeLockHandle nested = await locks.CreateCompositeLock("a", "b").AcquireAsync();
         List<IDistributedLockHandle> others = [];
         for (int i = 2; i < count; i++)
@@ -87,6 +125,17 @@ public sealed class WaitNotesTests : LockCallers
     [InlineData("web/1 _c_holds=a@1,/a@,/a@-1,/a@1@2,/a%00@3,,")]
     [InlineData("web/1 _c_request=GET%20/holds;timeout=5")]
     public void Other_data_names_no_lock(string data) => Assert.Empty(HeldLock.Parse(HeldLock.ListIn(data)));
+
+    private static ValueTask<EmbeddedServer> StartEnforcingAsync() =>
+        FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
+
+    /// <summary>Sets a hard limit on a path that does not exist yet.</summary>
+    private static async Task SetQuotaAsync(EmbeddedServer server, string path, int bytes)
+    {
+        await using CoordinationClient admin = FrozenTime.CreateClient(server.ConnectionString);
+        await admin.CreateOrSetAsync($"/zookeeper/quota{path}/zookeeper_limits", FormattableString.Invariant($"count=-1,bytes=-1=;byteHardLimit={bytes}"));
+        await admin.CreateOrSetAsync($"/zookeeper/quota{path}/zookeeper_stats", "count=0,bytes=0");
+    }
 
     private async Task<string> DataOfAsync(IDistributedLockHandle handle) => (await Log.Other.TryGetAsync(handle.HolderPath!.Value))!.ReadText();
 }

@@ -6,16 +6,20 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Keeps one client's <see cref="WaitNotes"/> from costing a lock. When a quota or a size limit refuses a contender, the client stops
-/// adding notes, and removes them from its earlier contenders, because those can have taken the space. Thread-safe.
+/// Keeps one client's <see cref="WaitNotes"/> from costing a lock or a write. When a quota is nearly full or refuses a contender, or a size
+/// limit does, the client stops adding notes, and removes them from its contenders, because those can have taken the space. Thread-safe.
 /// </summary>
 internal sealed class WaitNotesSwitch
 {
     private const int MaxInFlight = 128;
 
+    // Three times the largest notes. A server closes the connection on a request above its jute.maxbuffer, so the probe stays small.
+    private const int NeededBytes = 3 * 1024;
+
     private readonly Lock _gate = new();
     private volatile Task? _removal;
     private volatile bool _wasUsed;
+    private bool _hasProbed;
 
     /// <summary>Whether no notes are added or left. A refusal of an entry that begins now is not their fault.</summary>
     public bool IsOff => _removal is { IsCompleted: true };
@@ -28,17 +32,41 @@ internal sealed class WaitNotesSwitch
         return notes;
     }
 
+    /// <summary>
+    /// Checks the quota of the first contender that has notes. Otherwise only the writes that the notes displace would be refused, and those
+    /// can be another client's. The task never fails.
+    /// </summary>
+    public Task CheckSpaceAsync(RecipeContext context, Contender contender, WaitNotes sent) =>
+        sent == default || Interlocked.Exchange(ref _hasProbed, true) ? Task.CompletedTask : ProbeAsync(context, contender);
+
     public bool MayHaveCaused(CoordinationException failure, WaitNotes sent) =>
         failure.Code == ErrorCode.QuotaExceeded ? _wasUsed : failure.Code == ErrorCode.BadArguments && sent != default;
 
     /// <summary>Returns a task that completes when the notes are removed, and never fails.</summary>
-    public Task TurnOffAsync(RecipeContext context, ZnodePath path, CoordinationException refusal)
+    public Task TurnOffAsync(RecipeContext context, ZnodePath path, CoordinationException? refusal)
     {
         lock (_gate)
             return _removal ??= RemoveAllAsync(context, path, refusal);
     }
 
-    private static async Task RemoveAllAsync(RecipeContext context, ZnodePath path, CoordinationException refusal)
+    /// <summary>Tries to enlarge the znode in a transaction that cannot commit. An application may not read its own quota.</summary>
+    private async Task ProbeAsync(RecipeContext context, Contender contender)
+    {
+        try
+        {
+            IZnodeTransaction probe = context.Client.BeginTransaction()
+                .Set(contender.Path, new byte[contender.Data.Length + NeededBytes])
+                .Check(contender.Path, int.MaxValue);
+            if ((await probe.CommitAsync()).Error == ErrorCode.QuotaExceeded)
+                await TurnOffAsync(context, contender.Path.Parent, refusal: null);
+        }
+        catch (Exception)
+        {
+            // A failure is no evidence of a full quota. The lock's own requests report an outage.
+        }
+    }
+
+    private static async Task RemoveAllAsync(RecipeContext context, ZnodePath path, CoordinationException? refusal)
     {
         context.Logger.WaitNotesRefused(path, refusal);
         try
