@@ -10,10 +10,15 @@ namespace Coordination.Server.Tree;
 /// </summary>
 internal sealed class ZnodeStore
 {
+    private const int RecentDepths = 8;
+
     private readonly Slab<ZnodeRecord> _znodes = new();
     private readonly Slab<ZnodeDetails> _details = new();
     private readonly SlabIndex<ZnodeRecord> _names;
     private readonly ContentBlocks _contents;
+
+    // For each depth, the znode that a path last had there. Consecutive paths mostly share their ancestors, which then need no hash lookup.
+    private readonly int[] _recent = new int[RecentDepths];
 
     public ZnodeStore()
     {
@@ -51,13 +56,13 @@ internal sealed class ZnodeStore
             return 0;
 
         int slot = Root;
-        while (slot != 0 && !path.IsEmpty)
+        for (int depth = 0; slot != 0 && !path.IsEmpty; depth++)
         {
             path = path[1..];
             int end = path.IndexOf('/');
             ReadOnlySpan<char> name = end < 0 ? path : path[..end];
             path = path[name.Length..];
-            slot = FindChild(slot, name);
+            slot = FindChild(slot, name, ref _recent[depth % RecentDepths]);
             if (tracksAcls && slot != 0 && _znodes[slot].AclId != AclTable.OpenId)
                 aclHolder = slot;
         }
@@ -110,6 +115,7 @@ internal sealed class ZnodeStore
     /// <summary>Removes a leaf znode. It must not be the root.</summary>
     public void Remove(int slot)
     {
+        _recent.AsSpan().Replace(slot, 0);
         Unlink(slot);
         _names.Remove(slot);
         if (_znodes[slot].Details is var details and not 0)
@@ -305,6 +311,17 @@ internal sealed class ZnodeStore
     public int NextOwnedOf(int slot) => DetailsOf(slot).NextOwned;
 
     private const int ShortPath = 512;
+
+    private int FindChild(int parent, ReadOnlySpan<char> name, ref int recent)
+    {
+        if (recent != 0 && _znodes[recent].Parent == parent && CompactText.Equals(NameOf(recent), name))
+            return recent;
+
+        int slot = FindChild(parent, name);
+        if (slot != 0)
+            recent = slot;
+        return slot;
+    }
 
     private void Link(int parent, int slot)
     {

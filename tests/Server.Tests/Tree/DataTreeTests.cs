@@ -28,6 +28,22 @@ public sealed class DataTreeTests
     }
 
     [Fact]
+    public void A_lookup_does_not_depend_on_the_previous_one()
+    {
+        foreach ((int zxid, string path) in ((string[])["/a", "/b", "/a/x", "/b/x", "/a/y"]).Index())
+            Make(path, zxid + 1);
+        Assert.Equal([3, 4, 5], [Wire("/a/x").Czxid, Wire("/b/x").Czxid, Wire("/a/y").Czxid]);
+
+        _tree.Delete("/a/y", new Zxid(6), out _);
+        Assert.Null(_tree.Find("/a/y"));
+
+        // The new znode takes the deleted one's slot.
+        Make("/b/y", 7);
+        Assert.Equal(7, Wire("/b/y").Czxid);
+        Assert.Null(_tree.Find("/a/y"));
+    }
+
+    [Fact]
     public void Creates_and_deletes_both_raise_the_cversion_that_clients_see()
     {
         Make("/p", 1);
