@@ -68,8 +68,9 @@ internal sealed class ClientComponents
 
         for (int round = 1; ; round++)
         {
-            (Reply<Create2Response> reply, ZnodeChildren? siblings) =
-                await Operations.CreateOnceAsync(path, data, options, isRetry: round > 1, cancellationToken);
+            SentCreate sent = Operations.SendCreate(path, data, options, isRetry: round > 1, cancellationToken);
+            await sent.Listed;
+            (Reply<Create2Response> reply, ZnodeChildren? siblings) = sent.Finish(await sent.Response);
             if (reply.Error == ErrorCode.Ok)
                 return new(Operations.Paths.FromServer(reply.Body.Path), data, reply.Body.Stat) { Siblings = siblings };
             if (reply.Error != ErrorCode.NoNode || !Operations.CreatesParentOf(path, options) || round == MaxParentRounds)

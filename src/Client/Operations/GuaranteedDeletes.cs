@@ -27,7 +27,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private TaskCompletionSource? _finished;
 
     // HistoryResets counts how often the servers' data was replaced. Read it before the zxid: if the data is replaced between the two
-    // reads, the count is then outdated, and DeleteAsync does not trust the zxid.
+    // reads, the count is then outdated, and CheckAndDeleteAsync does not trust the zxid.
     private SeenState Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
 
     /// <summary>Starts a delete.</summary>
@@ -40,11 +40,23 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     {
         SeenState seen = Now;
         SessionPublisher publisher = operations.Loop.Publisher;
-        var owner = new Owner(publisher.Session.Id, MayHaveReusedPath: false);
+        SessionInfo session = publisher.Session;
+        var owner = new Owner(session.Id, MayHaveReusedPath: false);
         metrics.PendingDelete(1);
         try
         {
-            return await DeleteAsync(path, version, seen, owner, seen.Zxid != 0 && publisher.State == SessionState.Connected);
+            bool goesOutAtOnce = seen.Zxid != 0 && publisher.State == SessionState.Connected && !path.IsRoot;
+            try
+            {
+                if (goesOutAtOnce)
+                    return operations.WasDeleted(await operations.SendDeleteAsync(path, version, once: true, session.Lost), path);
+            }
+            catch (Exception e) when (IsRetried(e, session))
+            {
+                await PauseAsync(Pause);
+            }
+
+            return await CheckAndDeleteAsync(path, version, seen, owner, wasSent: goesOutAtOnce);
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
         {
@@ -127,6 +139,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
     }
 
+    private static bool IsRetried(Exception failure, SessionInfo session) =>
+        ServerErrors.IsTransient(failure) || (failure is OperationCanceledException && session.Lost.IsCancellationRequested);
+
     // Observes the task, so that its failure does not raise UnobservedTaskException.
     private static async Task ObserveAsync(Task task) =>
         await task.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -176,7 +191,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
 
                 try
                 {
-                    return await DeleteAsync(path, version, seen, owner, goesOutAtOnce: false);
+                    return await CheckAndDeleteAsync(path, version, seen, owner, wasSent: false);
                 }
                 catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
                 {
@@ -191,40 +206,36 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// Deletes the znode that the caller meant, and not one that another client created at the same path during an outage. Unless the first
-    /// attempt can be sent at once, each attempt checks the stat first. A delete request is canceled if its session is lost. The znode is
+    /// Deletes the znode that the caller meant, and not one that another client created at the same path during an outage. Each attempt
+    /// checks the stat first. A delete request is canceled if its session is lost. The znode is
     /// deleted if it was created no later than <paramref name="seen"/>. A newer znode is deleted only if the caller's session owns it (the
     /// create's response was lost) and the caller cannot have reused the path. If the servers' data was replaced, zxids are not comparable,
     /// so the znode is deleted only if the caller's session owns it, as with a released lock.
     /// </summary>
-    private async Task<bool> DeleteAsync(ZnodePath path, int? version, SeenState seen, Owner owner, bool goesOutAtOnce)
+    private async Task<bool> CheckAndDeleteAsync(ZnodePath path, int? version, SeenState seen, Owner owner, bool wasSent)
     {
         SessionInfo session = operations.Loop.Publisher.Session;
-        for (bool first = true; ; first = false)
+        for (bool first = !wasSent; ; first = false)
         {
             try
             {
-                if (!first || !goesOutAtOnce)
-                {
-                    // After the sync completes, no earlier attempt is still in flight.
-                    await operations.SyncAsync(path, CancellationToken.None);
-                    session = operations.Loop.Publisher.Session;
-                    if (await operations.ExistsAsync(path, CancellationToken.None) is not { } stat)
-                        return !first;
+                // After the sync completes, no earlier attempt is still in flight.
+                await operations.SyncAsync(path, CancellationToken.None);
+                session = operations.Loop.Publisher.Session;
+                if (await operations.ExistsAsync(path, CancellationToken.None) is not { } stat)
+                    return !first;
 
-                    // If the client has not seen a zxid yet, it deletes the first znode that it finds at the path.
-                    seen = seen.Zxid == 0 ? Now with { Zxid = stat.Czxid } : seen;
-                    bool isOwned = stat.EphemeralOwner != 0 && stat.EphemeralOwner == owner.Session;
-                    bool isReplaced = seen.History != Now.History;
-                    if (!isOwned && isReplaced)
-                        break;
-                    if (!isReplaced && stat.Czxid > seen.Zxid && (!isOwned || owner.MayHaveReusedPath))
-                        return true;
-                }
-
-                return await operations.DeleteAsync(path, version, once: true, session.Lost) || !first;
+                // If the client has not seen a zxid yet, it deletes the first znode that it finds at the path.
+                seen = seen.Zxid == 0 ? Now with { Zxid = stat.Czxid } : seen;
+                bool isOwned = stat.EphemeralOwner != 0 && stat.EphemeralOwner == owner.Session;
+                bool isReplaced = seen.History != Now.History;
+                if (!isOwned && isReplaced)
+                    break;
+                if (!isReplaced && stat.Czxid > seen.Zxid && (!isOwned || owner.MayHaveReusedPath))
+                    return true;
+                return await operations.DeleteAsync(path, version, session.Lost, once: true) || !first;
             }
-            catch (Exception e) when (ServerErrors.IsTransient(e) || (e is OperationCanceledException && session.Lost.IsCancellationRequested))
+            catch (Exception e) when (IsRetried(e, session))
             {
                 await PauseAsync(Pause);
             }

@@ -65,8 +65,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
             {
                 bool persistent = options.PersistentParents || operations.Parents.ContainersUnknown;
                 CreateOptions kind = persistent ? Persistent : Container;
-                Reply<Create2Response> reply =
-                    (await operations.CreateOnceAsync(path, [], kind, isRetry: false, cancellationToken, Expected)).Reply;
+                Reply<Create2Response> reply = await operations.SendCreate(path, [], kind, isRetry: false, cancellationToken, Expected).Response;
                 if (reply.Error == ErrorCode.Ok && !persistent && options.TemporaryParentsUnder is { } kept)
                     operations.Parents.ParentAnswered(path, reply.Error, reply.Body.Stat.Czxid, kept, operations.Loop.Time.Milliseconds);
                 if (reply.Error != ErrorCode.Unimplemented || persistent)

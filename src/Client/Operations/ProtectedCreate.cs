@@ -42,7 +42,9 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     try
                     {
                         mayExist = true;
-                        response = await operations.CreateOnceAsync(named, data, options, isRetry: attempt > 1, cancellationToken);
+                        SentCreate sent = operations.SendCreate(named, data, options, isRetry: attempt > 1, cancellationToken);
+                        await sent.Listed;
+                        response = sent.Finish(await sent.Response);
                     }
                     catch (ConnectionUnavailableException)
                     {

@@ -32,10 +32,8 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
     public bool CreatesParentOf(ZnodePath path, CreateOptions options) =>
         options.CreateParents || options.PersistentParents || options.TemporaryParentsUnder is not null || paths.IsChildOfChroot(path);
 
-    /// <summary>
-    /// Makes one create attempt. The options can add creates of temporary parents before it, and a sibling listing after it.
-    /// </summary>
-    public async Task<CreateOutcome> CreateOnceAsync(
+    /// <summary>Sends one create attempt. The options can add creates of temporary parents before it, and a sibling listing after it.</summary>
+    public SentCreate SendCreate(
         ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
     {
         if (CreatesParentOf(path, options))
@@ -50,15 +48,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
-        Task<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, expected, group);
-
-        // The listing's response arrives last, so awaiting it first needs only one thread wake-up.
-        if (list is not null)
-            await ((Task)list.Task).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        Reply<Create2Response> reply = await creating;
-        if (kept is not null)
-            Parents.ChildAnswered(parent, reply.Error, loop.Time.Milliseconds);
-        return new(reply, SiblingsOf(list, parent));
+        return new(MeasureAsync("create", path, create, create.Task, expected, group), list, parent, kept is null ? null : this);
     }
 
     public ValueTask<Znode?> TryGetAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -134,23 +124,22 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
     }
 
     /// <summary>Deletes a znode. Returns false if it does not exist.</summary>
-    public ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken) =>
-        DeleteAsync(path, expectedVersion, once: false, cancellationToken);
-
-    /// <summary>Deletes a znode. <paramref name="once"/> prevents a resend, for a caller that retries by its own rules.</summary>
-    public async ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, bool once, CancellationToken cancellationToken)
+    /// <param name="once">Prevents a resend, for a caller that retries by its own rules.</param>
+    public async ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken, bool once = false)
     {
-        Reply<EmptyRecord> reply =
-            await SendAsync("delete", path, Requests.Delete(paths.ToServer(path), expectedVersion, path, once), cancellationToken, ExpectedErrors.Absent);
+        Reply<EmptyRecord> reply = await SendDeleteAsync(path, expectedVersion, once, cancellationToken);
+        bool wasDeleted = WasDeleted(reply, path);
+        return await CreatedChrootAsync(reply.Error, path, cancellationToken) ? await DeleteAsync(path, expectedVersion, cancellationToken, once) : wasDeleted;
+    }
+
+    public Task<Reply<EmptyRecord>> SendDeleteAsync(ZnodePath path, int? expectedVersion, bool once, CancellationToken cancellationToken) =>
+        SendAsync("delete", path, Requests.Delete(paths.ToServer(path), expectedVersion, path, once), cancellationToken, ExpectedErrors.Absent);
+
+    /// <summary>Returns false if the znode did not exist, and throws for any other error.</summary>
+    public bool WasDeleted(in Reply<EmptyRecord> reply, ZnodePath path)
+    {
         ThrowIfAmbiguous(reply, "delete", path);
-        if (await CreatedChrootAsync(reply.Error, path, cancellationToken))
-            return await DeleteAsync(path, expectedVersion, once, cancellationToken);
-        return reply.Error switch
-        {
-            ErrorCode.Ok => true,
-            ErrorCode.NoNode => false,
-            _ => throw ServerErrors.Of(reply.Error, "delete", path),
-        };
+        return reply.Error is ErrorCode.Ok or ErrorCode.NoNode ? reply.Error == ErrorCode.Ok : throw ServerErrors.Of(reply.Error, "delete", path);
     }
 
     public async ValueTask<ZnodeAcl> GetAclAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -248,10 +237,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         await ChrootCreator.EnsureAsync(this, cancellationToken);
         return true;
     }
-
-    // A failed listing is ignored: it is optional, and must not hide the result of the create.
-    private static ZnodeChildren? SiblingsOf(SiblingsCall? list, ZnodePath parent) =>
-        list?.Task is { IsCompletedSuccessfully: true, Result: { Error: ErrorCode.Ok } reply } ? reply.Body.ToChildren(parent) : null;
 
     // A resent reconfiguration may be rejected although its first attempt succeeded. Other writes are checked before they are resent,
     // but follow the same rule, so that a rejection after a lost connection always tells the caller to read the current state.

@@ -167,7 +167,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         LatchTerm? term = null;
         try
         {
-            hold = await _request.RunAsync(Timeout.InfiniteTimeSpan, position: null, cancellationToken)
+            hold = await _request.RunAsync(ticket: null, Timeout.InfiniteTimeSpan, position: null, cancellationToken)
                 ?? throw new InvalidOperationException("Internal error: a wait without a timeout ended without leadership.");
             term = new(hold, _maximumTerm, _context.Time, NewFailureTracker());
         }

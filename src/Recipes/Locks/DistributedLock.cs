@@ -33,15 +33,15 @@ internal sealed class DistributedLock : IDistributedLock
     public HoldRequest Request => _request;
 
     public ValueTask<IDistributedLockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        AcquireOrNullAsync(BeginTicket(), timeout, cancellationToken);
+        RunAsync(BeginTicket(), timeout, position: null, isTry: true, cancellationToken);
 
     public ValueTask<IDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        AcquireOrThrowAsync(BeginTicket(), timeout, position: null, cancellationToken);
+        RunAsync(BeginTicket(), timeout, position: null, isTry: false, cancellationToken)!;
 
     public ValueTask<IDistributedLockHandle> AcquireAsync(IProgress<int> position, TimeSpan? timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(position);
-        return AcquireOrThrowAsync(BeginTicket(), timeout, position, cancellationToken);
+        return RunAsync(BeginTicket(), timeout, position, isTry: false, cancellationToken)!;
     }
 
     public async ValueTask<LockQueue> InspectAsync(CancellationToken cancellationToken = default)
@@ -58,27 +58,31 @@ internal sealed class DistributedLock : IDistributedLock
 
     private LockTicket? BeginTicket() => _isPart ? null : LockTicket.Begin();
 
-    private async ValueTask<IDistributedLockHandle?> AcquireOrNullAsync(LockTicket? ticket, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        using (ticket)
-        {
-            LockTimeout.Check(timeout);
-            await LeaveContext.Now();
-            Hold? hold = await _request.RunAsync(ticket, timeout, position: null, cancellationToken);
-            return hold is null ? null : new LockHandle(hold, MaximumHoldTime);
-        }
-    }
-
-    private async ValueTask<IDistributedLockHandle> AcquireOrThrowAsync(
-        LockTicket? ticket, TimeSpan? timeout, IProgress<int>? position, CancellationToken cancellationToken)
+    /// <summary>Runs the call without <see cref="LockCall.RunAsync"/>, because one more suspended method would slow every free lock.</summary>
+    private async ValueTask<IDistributedLockHandle?> RunAsync(
+        LockTicket? ticket, TimeSpan? timeout, IProgress<int>? position, bool isTry, CancellationToken cancellationToken)
     {
         using (ticket)
         {
             TimeSpan wait = LockTimeout.Of(timeout);
             await LeaveContext.Now();
-            Hold hold = await _request.RunAsync(ticket, wait, position, cancellationToken)
-                ?? throw LockTimeout.Passed($"the lock {LockTimeout.Describe(Name, _request.Queue.Path)}", wait, ticket, Name);
-            return new LockHandle(hold, MaximumHoldTime);
+            Hold? hold;
+            using (LockCall call = _request.BeginCall(ticket, wait, cancellationToken))
+            {
+                try
+                {
+                    hold = call.Completed(await _request.AcquireAsync(call, position, call.Limit.Requests));
+                }
+                catch (Exception e)
+                {
+                    call.Failed(e);
+                    throw;
+                }
+            }
+
+            if (hold is not null)
+                return new LockHandle(hold, MaximumHoldTime);
+            return isTry ? null : throw LockTimeout.Passed($"the lock {LockTimeout.Describe(Name, _request.Queue.Path)}", wait, ticket, Name);
         }
     }
 }

@@ -44,58 +44,11 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public static WaitOutcome Decide(ContenderPlace place, int places, bool isOwned) =>
         !place.IsPresent || !isOwned ? WaitOutcome.Gone : place.Ahead < places ? WaitOutcome.First : WaitOutcome.Behind;
 
-    /// <summary>
-    /// Creates a contender's znode, and deletes it again if the call fails. If the lock may be free, the queue is listed in the same round
-    /// trip.
-    /// </summary>
+    /// <summary>Announces a caller to the client's other callers, before it creates its znode.</summary>
     /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
-    /// <returns>The contender, and the queue if it could be read.</returns>
-    public async Task<QueueArrival> EnterAsync(ReadOnlyMemory<byte> data, LockCall call, CancellationToken cancellationToken)
-    {
-        LocalWaiter? waiter = rules.Places == 1 ? ClientState.Of(context.Client).LocalQueues.Enter(Path, Kind) : null;
-        Contender? contender = null;
-        try
-        {
-            if (HasUnprefixedNames)
-                data = ContenderIdentity.Mark(data);
-            CreateOptions options = new()
-            {
-                Kind = CreateKind.EphemeralSequential,
-                CreateParents = true,
-                TemporaryParentsUnder = TemporaryParentsUnder,
-                SurviveLostReply = !HasUnprefixedNames,
-                ListSiblings = waiter?.ListsOnEntry ?? true,
-            };
-            ZnodePath unnumbered = Path / (NamePrefix + Kind.BaseName);
-            Znode znode = HasUnprefixedNames
-                ? await new UnprefixedContenders(context).CreateAsync(unnumbered, data, options, cancellationToken)
-                : await context.Client.CreateAsync(unnumbered, data, options, cancellationToken);
-
-            bool numbered = ContenderName.TryGetSequence(znode.Path.Value, Kind.BaseName, out int sequence);
-            contender = new(znode.Path, sequence, znode.Stat.Czxid, znode.Stat.EphemeralOwner, data) { Waiter = waiter, Ticket = call.Ticket };
-            if (!numbered || sequence is < 0 or int.MaxValue)
-            {
-                Abandon(contender);
-                throw new SequenceExhaustedException(Path);
-            }
-
-            if (sequence > ContenderName.SequenceWarning)
-                context.Logger.SequenceRunsOut(Path, sequence);
-            call.QueuedAs(waiter);
-            waiter?.Join(contender);
-            return new(contender, znode.Siblings is { } siblings ? Observer.Read(siblings, contender, Observer.NewReader()) : null);
-        }
-        catch (ZnodeExistsException)
-        {
-            // A name with a UUID cannot really collide. A Coordination server returns NodeExists when the sequence counter is exhausted.
-            throw new SequenceExhaustedException(Path);
-        }
-        finally
-        {
-            if (contender is null)
-                waiter?.Leave();
-        }
-    }
+    public QueueEntrance Approach(ReadOnlyMemory<byte> data) => new(
+        context, this, HasUnprefixedNames ? ContenderIdentity.Mark(data) : data,
+        rules.Places == 1 ? ClientState.Of(context.Client).LocalQueues.Enter(Path, Kind) : null);
 
     /// <summary>
     /// Waits until the contender becomes a holder or its znode is deleted. The wait continues after a lost connection, because the session
@@ -106,7 +59,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     {
         Contender contender = arrival.Contender;
         QueueView? known = arrival.View;
-        ContenderReader reader = Observer.NewReader();
+        ContenderReader? reader = null;
         while (true)
         {
             if (cancellationToken.IsCancellationRequested)
@@ -116,7 +69,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 
             try
             {
-                known ??= await ReadQueueAsync(contender, reader, limit, acquisition, cancellationToken);
+                known ??= await ReadQueueAsync(contender, reader ??= Observer.NewReader(), limit, acquisition, cancellationToken);
                 if (known is not { } queueView)
                     return WaitOutcome.Canceled;
                 known = null;
@@ -131,6 +84,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                         return await StillExistsAsync(contender, cancellationToken) ? WaitOutcome.First : WaitOutcome.Gone;
                 }
 
+                reader ??= Observer.NewReader();
                 (bool timedOut, known) = await WaitForBlockerAsync(contender, queueView, reader, limit, acquisition, cancellationToken);
                 if (timedOut)
                     return WaitOutcome.Behind;

@@ -18,17 +18,22 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     // half a millisecond.
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(200);
 
+    private static readonly TaskCompletionSource<bool> EndedByRelease = Completed(wasLost: false);
+    private static readonly TaskCompletionSource<bool> EndedByLoss = Completed(wasLost: true);
+
     private readonly RecipeContext _context;
     private readonly ContenderQueue _queue;
-    private readonly ReleaseRequest _releaseRequest;
     private readonly SessionInfo _session;
     private readonly string _recipe;
     private readonly IDisposable _sessionHold;
     private readonly long _began;
     private readonly bool _isBackground = !CoordinationDiagnostics.CanStartSpan;
-    private readonly CancellationTokenSource _watch = new();
-    private readonly TaskCompletionSource<bool> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
+
+    // Most holds end before anything needs these three.
+    private ReleaseRequest? _releaseRequest;
+    private CancellationTokenSource? _watch;
+    private TaskCompletionSource<bool>? _ended;
     private CancellationTokenRegistration _onSessionLost;
     private IDisposable? _onSuspended;
     private ITimer? _watchLater;
@@ -42,7 +47,6 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     {
         _context = context;
         _queue = queue;
-        _releaseRequest = new(context, contender);
         _session = session;
         _recipe = recipe;
         _sessionHold = sessionHold;
@@ -67,7 +71,15 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public LossSignal Loss { get; }
 
     /// <summary>Canceled when a client requests the release. See <see cref="ReleaseRequest"/>.</summary>
-    public CancellationToken ReleaseRequestedToken => _releaseRequest.Token;
+    public CancellationToken ReleaseRequestedToken
+    {
+        get
+        {
+            lock (_gate)
+                _releaseRequest ??= _release is null ? new(_context, Contender) : null;
+            return _releaseRequest?.Token ?? CancellationToken.None;
+        }
+    }
 
     public long FencingToken => Contender.Czxid;
 
@@ -83,7 +95,9 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public bool WasFoundDeleted => _left is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Completes when the hold has ended: true if it was lost, false if it was released.</summary>
-    public Task<bool> Ended => _ended.Task;
+    public Task<bool> Ended => LazyInitializer.EnsureInitialized(ref _ended, static () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+    private CancellationTokenSource Watch => LazyInitializer.EnsureInitialized(ref _watch, static () => new());
 
     /// <summary>
     /// Takes ownership for a contender that is no longer blocked, or returns null if its session is lost or no longer current. The result
@@ -148,6 +162,16 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         return new(release);
     }
 
+    private static TaskCompletionSource<bool> Completed(bool wasLost)
+    {
+        TaskCompletionSource<bool> source = new();
+        source.SetResult(wasLost);
+        return source;
+    }
+
+    private void End(TaskCompletionSource<bool> outcome) =>
+        Interlocked.CompareExchange(ref _ended, outcome, null)?.TrySetResult(outcome == EndedByLoss);
+
     /// <summary>Asks a quorum whether the holder's znode exists. Returns null if the check fails with an error other than NoNode.</summary>
     private async Task<bool?> StillExistsAsync(CancellationToken cancellationToken)
     {
@@ -175,7 +199,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         if (held)
         {
             _context.Metrics.Held(_recipe, _context.Time.GetElapsedTime(_began));
-            _ended.TrySetResult(false);
+            End(EndedByRelease);
         }
 
         using IDisposable? quiet = _isBackground || !held ? CoordinationDiagnostics.SuppressRootSpans() : null;
@@ -192,7 +216,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         {
             // Cancel the watch only after the delete. The delete event normally ends the watch first, saving a request and an exception.
             if (!held || Volatile.Read(ref _isWatching))
-                _ = _watch.CancelAsync();
+                _ = Watch.CancelAsync();
             _sessionHold.Dispose();
         }
     }
@@ -230,7 +254,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
             if (_queue.HasUnprefixedNames)
                 await WaitForDeletionAsync();
             else
-                await _context.WaitUntilLostAsync(Contender.Path, _watch.Token);
+                await _context.WaitUntilLostAsync(Contender.Path, Watch.Token);
             Lose(HoldLoss.Deleted);
         }
         catch (Exception e) when (e is SessionLostException or ObjectDisposedException)
@@ -251,16 +275,16 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         {
             try
             {
-                await _context.WaitForDeletionAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, _watch.Token);
+                await _context.WaitForDeletionAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, Watch.Token);
                 return;
             }
             catch (Exception e) when (e is not SessionLostException && RetryRules.IsTransient(e))
             {
-                await Task.Delay(RetryRules.RetryDelay, _context.Time, _watch.Token);
+                await Task.Delay(RetryRules.RetryDelay, _context.Time, Watch.Token);
             }
             catch (Exception e) when (RetryRules.IsUnexpected(e))
             {
-                await loop.PauseAsync(e, _watch.Token);
+                await loop.PauseAsync(e, Watch.Token);
             }
         }
     }
@@ -271,7 +295,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
             return;
 
         Loss.Cancel();
-        _ended.TrySetResult(true);
+        End(EndedByLoss);
         _context.Metrics.Lost(_recipe, cause);
         _context.Metrics.Held(_recipe, _context.Time.GetElapsedTime(_began));
         _context.Logger.HoldLost(Contender.Path, cause);
@@ -289,7 +313,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     /// </summary>
     private async Task ReleaseIfForgottenAsync()
     {
-        await Task.Delay(_session.Timeout, _context.Time, _watch.Token).WaitAsync(_session.Lost)
+        await Task.Delay(_session.Timeout, _context.Time, Watch.Token).WaitAsync(_session.Lost)
             .ConfigureAwait(RetryRules.NoThrow | ConfigureAwaitOptions.ForceYielding);
         await ReleaseAsync();
     }
@@ -297,7 +321,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private void StopWatching()
     {
         _watchLater?.Dispose();
-        _releaseRequest.Dispose();
+        _releaseRequest?.Dispose();
         Loss.Detach();
         _onSessionLost.Unregister();
         _onSuspended?.Dispose();

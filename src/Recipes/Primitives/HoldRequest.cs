@@ -29,16 +29,16 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public TimeSpan? MaximumHoldTime { get; init; }
 
     /// <summary>Runs a call that has this attempt as its only step.</summary>
+    /// <param name="ticket">The record of an application's own call for a lock, or null.</param>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
     /// <returns>The hold, or null after the timeout.</returns>
-    public Task<Hold?> RunAsync(TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) =>
-        RunAsync(ticket: null, timeout, position, cancellationToken);
-
-    /// <summary>Runs an application's own call for a lock, which has a ticket.</summary>
     public Task<Hold?> RunAsync(LockTicket? ticket, TimeSpan timeout, IProgress<int>? position, CancellationToken cancellationToken) =>
         LockCall.RunAsync(
             context, recipe, Queue.Path, timeout, OutageTimeout, ticket, (call, token) => AcquireAsync(call, position, token), cancellationToken);
+
+    public LockCall BeginCall(LockTicket? ticket, TimeSpan timeout, CancellationToken cancellationToken) =>
+        LockCall.Begin(context, recipe, Queue.Path, timeout, OutageTimeout, ticket, cancellationToken);
 
     /// <summary>Admits the call, enters the queue and waits. Returns null after the call's timeout.</summary>
     public async Task<Hold?> AcquireAsync(LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
@@ -65,9 +65,15 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                     return null;
                 if (identity.NamesWork)
                     notes = client.WaitNotes.NotesFor(call);
-                Task<QueueArrival> entering = Queue.EnterAsync(DataOf(call, notes), call, cancellationToken);
+                using QueueEntrance entrance = Queue.Approach(DataOf(call, notes));
+                ValueTask<Znode> creating = entrance.CreateAsync(cancellationToken);
                 slot.Sent();
-                arrival = await entering;
+                arrival = entrance.Arrive(await creating, call);
+            }
+            catch (ZnodeExistsException)
+            {
+                // A name with a UUID cannot really collide. A Coordination server returns NodeExists when the sequence counter is exhausted.
+                throw new SequenceExhaustedException(Queue.Path);
             }
             catch (SessionLostException) when (++failures < MaxConsecutiveEntries)
             {

@@ -58,8 +58,8 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>The token for requests. It is canceled with the caller's token, or when no server has responded in time.</summary>
     public CancellationToken Requests => _requests?.Token ?? _canceled;
 
-    /// <summary>Receives the timeout and the elapsed time when the timeout is due. Returns how long to postpone it, or null.</summary>
-    public Func<TimeSpan, TimeSpan, TimeSpan?>? Overtime { get; set; }
+    /// <summary>The call's latest entry in a local queue, which can postpone the timeout when it is due.</summary>
+    public LocalWaiter? Waiter { get; set; }
 
     // Fall back to the default, because a mocked client returns zero.
     private TimeSpan ClientTimeout =>
@@ -183,7 +183,7 @@ internal sealed class WaitLimit : IDisposable
             }
 
             TimeSpan elapsed = _context.Time.GetElapsedTime(_began);
-            TimeSpan? remaining = elapsed < _timeout ? _timeout - elapsed : Overtime?.Invoke(_timeout, elapsed);
+            TimeSpan? remaining = elapsed < _timeout ? _timeout - elapsed : Waiter?.RequestOvertime(_timeout, elapsed);
             if (remaining is { } due)
             {
                 Arm(due);

@@ -10,6 +10,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<LocalWaiter> _waiters = new();
+    private RushPlan? _rush;
     private SharedListing? _listing;
     private TaskCompletionSource? _listed;
     private Task<int?>? _check;
@@ -52,8 +53,6 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <summary>The name of the contender that was last seen at the front. It is used only for traces and logs.</summary>
     public string? First { get => _first; set => _first = value; }
 
-    private RushPlan Rush => field ??= new(_waiters);
-
     /// <summary>Adds a waiter whose znode exists, and returns its <see cref="LocalWaiter.JoinedAt"/>.</summary>
     public long Add(LinkedListNode<LocalWaiter> node, long czxid)
     {
@@ -67,7 +66,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
                 _waiters.AddFirst(node);
             else
                 _waiters.AddAfter(before, node);
-            Rush.Joined(node.Value);
+            _rush?.Joined(node.Value);
             return ++_clock;
         }
     }
@@ -82,7 +81,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             {
                 next = node.Previous is null ? node.Next?.Value : null;
                 _waiters.Remove(node);
-                Rush.Left(node.Value);
+                _rush?.Left(node.Value);
                 if (!node.Value.MayDowngrade)
                     _listing?.NeverDowngrades(node.Value.Contender!);
             }
@@ -96,7 +95,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     public TimeSpan? RequestOvertime(LocalWaiter waiter, TimeSpan timeout, TimeSpan elapsed)
     {
         lock (_gate)
-            return Rush.RequestOvertime(waiter, timeout, elapsed);
+            return (_rush ??= new(_waiters)).RequestOvertime(waiter, timeout, elapsed);
     }
 
     /// <summary>Returns the readers' check that is in flight. If there is none, the given check takes that role.</summary>

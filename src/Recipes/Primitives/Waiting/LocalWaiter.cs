@@ -99,7 +99,8 @@ internal sealed class LocalWaiter
     /// </summary>
     public void ReachedFront()
     {
-        Queue.First = Contender!.Path.Name;
+        if (!Contender!.Name.SequenceEqual(Queue.First))
+            Queue.First = Contender.Path.Name;
         if (!Queue.Kind.BlocksItself)
             Leave();
     }

@@ -55,9 +55,9 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     /// <summary>Finds a contender in a listing.</summary>
     /// <param name="reader">Tracks which children are nested locks.</param>
     /// <param name="stamp">The result of <see cref="LocalQueue.BeginListing"/> if other waiters can use the listing; otherwise 0.</param>
-    public QueueView Read(ZnodeChildren children, Contender contender, ContenderReader reader, long stamp = 0)
+    public QueueView Read(ZnodeChildren children, Contender contender, ContenderReader? reader, long stamp = 0)
     {
-        QueueSnapshot queue = reader.Read(children.Names);
+        QueueSnapshot queue = reader?.Read(children.Names) ?? new(children.Names, rules);
         if (queue.Foreign is { } foreign)
             context.ForeignChildren.Check(path, foreign, rules);
         string? first = queue.First;

@@ -1,0 +1,23 @@
+using System.Runtime.CompilerServices;
+using Coordination.Protocol;
+
+namespace Coordination.Client;
+
+/// <summary>A create that is in flight. Await <see cref="Listed"/>, and then pass the response to <see cref="Finish"/>.</summary>
+/// <param name="Tracker">The operations that track the parent as a temporary one, or null.</param>
+internal readonly record struct SentCreate(Task<Reply<Create2Response>> Response, SiblingsCall? List, ZnodePath Parent, ZnodeOperations? Tracker)
+{
+    /// <summary>The listing's response arrives last, so awaiting it first needs only one thread wake-up. It never throws.</summary>
+    public ConfiguredTaskAwaitable Listed => (List?.Task ?? Task.CompletedTask)
+        .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+
+    public CreateOutcome Finish(in Reply<Create2Response> reply)
+    {
+        Tracker?.Parents.ChildAnswered(Parent, reply.Error, Tracker.Loop.Time.Milliseconds);
+
+        // A failed listing is ignored: it is optional, and must not hide the result of the create.
+        return List?.Task is { IsCompletedSuccessfully: true, Result: { Error: ErrorCode.Ok } listing }
+            ? new(reply, listing.Body.ToChildren(Parent))
+            : new(reply, Siblings: null);
+    }
+}
