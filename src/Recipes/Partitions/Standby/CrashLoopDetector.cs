@@ -5,8 +5,9 @@ namespace Coordination.Recipes;
 /// <summary>Notices that members keep leaving soon after they have joined.</summary>
 internal sealed class CrashLoopDetector(TimeProvider time)
 {
-    // The members of the first update joined at an unknown time.
-    private Dictionary<string, long?>? _joinedAt;
+    // Changed in place, so that a join or a leave allocates the same in a group of any size.
+    private readonly Dictionary<string, (long? JoinedAt, long LastUpdate)> _members = new(StringComparer.Ordinal);
+    private long _updates;
     private long? _lastEarlyLeave;
     private long _loopEnd = long.MinValue;
 
@@ -20,7 +21,7 @@ internal sealed class CrashLoopDetector(TimeProvider time)
     public static TimeSpan WindowOf(ICoordinationClient client) => 3 * client.Session.Timeout;
 
     /// <summary>Whether a member of the last update was seen to join within the window.</summary>
-    public bool IsNew(string member, TimeSpan window) => _joinedAt?.GetValueOrDefault(member) is { } joined && time.GetElapsedTime(joined) < window;
+    public bool IsNew(string member, TimeSpan window) => _members.GetValueOrDefault(member).JoinedAt is { } joined && time.GetElapsedTime(joined) < window;
 
     /// <param name="window">The longest time that counts as recent or soon.</param>
     public void Update(IEnumerable<string> members, TimeSpan window)
@@ -28,9 +29,19 @@ internal sealed class CrashLoopDetector(TimeProvider time)
         long now = time.GetTimestamp();
         bool IsRecent(long? instant) => instant is { } then && time.GetElapsedTime(then, now) < window;
 
-        Dictionary<string, long?> current = members.ToDictionary(static id => id, id => _joinedAt?.GetValueOrDefault(id, now), StringComparer.Ordinal);
-        bool hasEarlyLeave = _joinedAt?.Any(member => !current.ContainsKey(member.Key) && IsRecent(member.Value)) ?? false;
-        _joinedAt = current;
+        // The members of the first update joined at an unknown time.
+        long? joinedAt = _updates == 0 ? null : now;
+        _updates++;
+        foreach (string id in members)
+            _members[id] = (_members.TryGetValue(id, out var known) ? known.JoinedAt : joinedAt, _updates);
+
+        bool hasEarlyLeave = false;
+        foreach ((string id, var left) in _members.Where(member => member.Value.LastUpdate != _updates))
+        {
+            hasEarlyLeave |= IsRecent(left.JoinedAt);
+            _members.Remove(id);
+        }
+
         if (!hasEarlyLeave)
             return;
 
