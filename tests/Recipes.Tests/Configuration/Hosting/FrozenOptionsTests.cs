@@ -11,7 +11,10 @@ namespace Coordination.Recipes.Tests;
 /// <summary><c>IOptions</c> keeps its first value, so a rollout must say when the application has read live options through it.</summary>
 public sealed class FrozenOptionsTests : HostFixture
 {
-    private static bool StartFillsIOptions => typeof(IOptions<>).Assembly.GetName().Version!.Major >= 11;
+    private static bool StartResolvesIOptions => typeof(IOptions<>).Assembly.GetName().Version!.Major >= 11;
+
+    // The start fills it only for an asynchronous validator, and data annotations are one only on .NET 11, whatever the packages' version.
+    private static bool StartFillsIOptions => Environment.Version.Major >= 11;
 
     [Fact]
     public async Task The_status_names_the_keys_that_IOptions_has_missed_until_they_are_rolled_back()
@@ -74,8 +77,8 @@ public sealed class FrozenOptionsTests : HostFixture
 
         Assert.Empty((await ChangeAsync("""{"Mail": {"Batch": 50}}""")).Warnings);
 
-        // On .NET 11, ValidateOnStart itself resolves the service.
-        Assert.Equal(StartFillsIOptions ? 10 : 50, Assert.IsType<OwnOptions<Mail>>(host.Services.GetRequiredService<IOptions<Mail>>()).Value.Batch);
+        // In version 11, ValidateOnStart itself resolves the service.
+        Assert.Equal(StartResolvesIOptions ? 10 : 50, Assert.IsType<OwnOptions<Mail>>(host.Services.GetRequiredService<IOptions<Mail>>()).Value.Batch);
     }
 
     [Fact]
