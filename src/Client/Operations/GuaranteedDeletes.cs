@@ -45,9 +45,12 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         metrics.PendingDelete(1);
         try
         {
-            bool goesOutAtOnce = seen.Zxid != 0 && publisher.State == SessionState.Connected && !path.IsRoot;
+            bool goesOutAtOnce = seen.Zxid != 0 && publisher.State == SessionState.Connected;
             try
             {
+                // The root may be a chroot that does not exist yet, which takes more than one request.
+                if (goesOutAtOnce && path.IsRoot)
+                    return await operations.DeleteAsync(path, version, session.Lost, once: true);
                 if (goesOutAtOnce)
                     return operations.WasDeleted(await operations.SendDeleteAsync(path, version, once: true, session.Lost), path);
             }

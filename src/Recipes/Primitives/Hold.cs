@@ -29,8 +29,6 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private readonly long _began;
     private readonly bool _isBackground = !CoordinationDiagnostics.CanStartSpan;
     private readonly Lock _gate = new();
-
-    // Most holds end before anything needs these three.
     private ReleaseRequest? _releaseRequest;
     private CancellationTokenSource? _watch;
     private TaskCompletionSource<bool>? _ended;

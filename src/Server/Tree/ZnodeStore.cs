@@ -17,7 +17,7 @@ internal sealed class ZnodeStore
     private readonly SlabIndex<ZnodeRecord> _names;
     private readonly ContentBlocks _contents;
 
-    // For each depth, the znode that a path last had there. Consecutive paths mostly share their ancestors, which then need no hash lookup.
+    // For each depth, the znode that a path last had there. It is only a guess, but mostly spares a path's ancestors their hash lookup.
     private readonly int[] _recent = new int[RecentDepths];
 
     public ZnodeStore()

@@ -37,6 +37,17 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
+    public async Task A_guaranteed_delete_of_the_root_deletes_a_chroot_that_the_client_has_not_seen()
+    {
+        await Inside.SyncAsync("/", Cancellation);
+        await Outside.CreateAsync(_chroot, options: new() { PersistentParents = true }, cancellationToken: Cancellation);
+
+        Assert.True(await Inside.DeleteAsync("/", options: new() { Guaranteed = true }));
+
+        Assert.Null(await Outside.ExistsAsync(_chroot, Cancellation));
+    }
+
+    [Fact]
     public async Task CreateOrSet_creates_a_znode_and_its_missing_parents_in_one_transaction()
     {
         ZnodeStat created = await Inside.CreateOrSetAsync("/a/b/c", "1", Cancellation);
