@@ -1,6 +1,9 @@
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -61,6 +64,36 @@ public sealed class WaitNotesTests : LockCallers
     }
 
     [Fact]
+    public async Task A_holder_does_not_restore_removed_notes_after_a_release_request()
+    {
+        await using EmbeddedServer server = await StartEnforcingAsync();
+        await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString);
+        await SetQuotaAsync(server, "/locks", (3 * PlainBytes) + 15);
+        await using IDistributedLockHandle outer = await LocksOf(client).CreateLock("a").AcquireAsync();
+        await using IDistributedLockHandle inner = await LocksOf(client).CreateLock("b").AcquireAsync();
+        CancellationToken requested = inner.ReleaseRequestedToken;
+
+        await client.SetAsync(inner.HolderPath!.Value, ReleaseRequest.Signal);
+
+        Znode restored = await client.Observe(inner.HolderPath.Value).Select(static view => view.Current!)
+            .FirstAsync(static znode => znode.ReadText().StartsWith(Me, StringComparison.Ordinal)).ToTask().WaitAsync(Hang.Limit);
+        Assert.Equal((true, PlainBytes), (requested.IsCancellationRequested, restored.Data.Length));
+    }
+
+    [Fact]
+    public async Task The_check_of_the_quota_fits_the_smallest_request_limit_of_a_server()
+    {
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Configure = static options => options.MaxRequestSize = 1024 });
+        await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString + "/apps/orders");
+        IDistributedLockProvider locks = LocksOf(client, new() { Policy = HoldPolicy.Standard });
+
+        await using IDistributedLockHandle outer = await locks.CreateLock("accounts/1").AcquireAsync();
+        await using IDistributedLockHandle inner = await locks.CreateLock("accounts/2").AcquireAsync();
+
+        Assert.True(await outer.ConfirmAsync());
+    }
+
+    [Fact]
     public async Task A_quota_with_free_space_keeps_the_notes_and_is_asked_once()
     {
         await using EmbeddedServer server = await StartEnforcingAsync();
@@ -69,7 +102,7 @@ public sealed class WaitNotesTests : LockCallers
         using var label = WorkLabel.Enter(static name => new(LockWorkKind.Handler, (string)name), "POST /pay");
 
         await using IDistributedLockHandle first = await HoldElsewhereAsync(LocksOf(client), "a");
-        await client.CreateAsync("/locks/data", new byte[3000]);
+        await client.CreateAsync("/locks/data", new byte[3800]);
         await using IDistributedLockHandle second = await HoldElsewhereAsync(LocksOf(client), "b");
 
         Assert.Equal(["a", "b", "data"], (await client.GetChildrenAsync("/locks")).Names.Order(StringComparer.Ordinal));

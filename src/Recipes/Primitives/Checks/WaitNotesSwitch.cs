@@ -13,8 +13,8 @@ internal sealed class WaitNotesSwitch
 {
     private const int MaxInFlight = 128;
 
-    // Three times the largest notes. A server closes the connection on a request above its jute.maxbuffer, so the probe stays small.
-    private const int NeededBytes = 3 * 1024;
+    // A server closes the connection on a request above its jute.maxbuffer, which can be as small as 1 kB.
+    private const int NeededBytes = 512;
 
     private readonly Lock _gate = new();
     private volatile Task? _removal;
@@ -38,6 +38,10 @@ internal sealed class WaitNotesSwitch
     /// </summary>
     public Task CheckSpaceAsync(RecipeContext context, Contender contender, WaitNotes sent) =>
         sent == default || Interlocked.Exchange(ref _hasProbed, true) ? Task.CompletedTask : ProbeAsync(context, contender);
+
+    /// <summary>Returns what a contender's znode should contain now.</summary>
+    public ReadOnlyMemory<byte> DataOf(Contender contender) =>
+        _removal is null ? contender.Data : Encoding.UTF8.GetBytes(WaitNotes.RemoveFrom(Encoding.UTF8.GetString(contender.Data.Span)));
 
     public bool MayHaveCaused(CoordinationException failure, WaitNotes sent) =>
         failure.Code == ErrorCode.QuotaExceeded ? _wasUsed : failure.Code == ErrorCode.BadArguments && sent != default;
