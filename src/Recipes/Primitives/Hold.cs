@@ -162,7 +162,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     private static TaskCompletionSource<bool> Completed(bool wasLost)
     {
-        TaskCompletionSource<bool> source = new();
+        TaskCompletionSource<bool> source = new(TaskCreationOptions.RunContinuationsAsynchronously);
         source.SetResult(wasLost);
         return source;
     }

@@ -95,16 +95,12 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             }
 
             failures = 0;
-            call.HasEntered = true;
-            Entered?.Invoke();
             string? holder = HolderAtEntry(arrival, call);
             (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, notes, reservation, call, position, cancellationToken);
             if (outcome == WaitOutcome.Canceled)
                 throw new OperationCanceledException(cancellationToken);
             if (outcome == WaitOutcome.Behind && holder is not null)
                 client.HolderReport.TimedOut(context, Queue, arrival.Contender, holder, call.Limit.Length);
-            if (hold is not null)
-                LockScope.Acquired(hold);
             if (hold is not null || outcome == WaitOutcome.Behind)
             {
                 permit.HasAcquired = hold is not null;
@@ -132,6 +128,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         QueueArrival arrival, WaitNotes notes, ISessionReservation reservation, LockCall call, IProgress<int>? position,
         CancellationToken cancellationToken)
     {
+        call.HasEntered = true;
+        Entered?.Invoke();
         Contender contender = arrival.Contender;
         string? firstAtEntry = contender.Waiter?.Queue.First;
         Hold? hold = null;
@@ -158,6 +156,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
             if (sessionHold is not null)
                 hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
+            if (hold is not null)
+                LockScope.Acquired(hold);
             return (hold, outcome);
         }
         finally
