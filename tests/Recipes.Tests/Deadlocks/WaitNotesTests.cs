@@ -73,10 +73,10 @@ public sealed class WaitNotesTests : LockCallers
         await using IDistributedLockHandle inner = await LocksOf(client).CreateLock("b").AcquireAsync();
         CancellationToken requested = inner.ReleaseRequestedToken;
 
-        await client.SetAsync(inner.HolderPath!.Value, ReleaseRequest.Signal);
+        ZnodeStat signaled = await client.SetAsync(inner.HolderPath!.Value, ReleaseRequest.Signal);
 
         Znode restored = await client.Observe(inner.HolderPath.Value).Select(static view => view.Current!)
-            .FirstAsync(static znode => znode.ReadText().StartsWith(Me, StringComparison.Ordinal)).ToTask().WaitAsync(Hang.Limit);
+            .FirstAsync(znode => znode.Stat.Version > signaled.Version).ToTask().WaitAsync(Hang.Limit);
         Assert.Equal((true, PlainBytes), (requested.IsCancellationRequested, restored.Data.Length));
     }
 
