@@ -5,7 +5,8 @@ namespace Coordination.Client;
 
 /// <summary>
 /// The requests in flight. A server responds in request order, so each response must have the xid of the oldest request. A mismatch means
-/// that the stream is corrupt, and the connection must be dropped. Only the rejection of an unknown operation can arrive out of order.
+/// that the stream is corrupt, and the connection must be dropped. Only two rejections can arrive out of order: that of an unknown
+/// operation, and that of a write by a read-only server.
 /// </summary>
 internal sealed class PendingRequests
 {

@@ -180,6 +180,10 @@ internal sealed class RequestPipeline(
             log.ServerTooOld(connection.EndPoint.ToString(), unknown.Type, ServerErrors.OldestServer);
         }
 
+        // A read-only Apache server also rejects a write ahead of earlier responses, but keeps the connection.
+        if (header.Error == ErrorCode.NotReadOnly && session.IsReadOnly && !_pending.TryPeek(header.Xid, out _))
+            _pending.MoveToFront(header.Xid);
+
         return _pending.TryPeek(header.Xid, out PendingRequest? request) ? Complete(request, header, ref reader, now) : ReplyOutcome.Unexpected;
     }
 

@@ -23,9 +23,9 @@ public sealed class ReadOnlyClientTests
         await client.ConnectAsync(Cancellation);
         Assert.Equal(SessionState.ConnectedReadOnly, client.State);
         SessionInfo session = client.Session;
-        Assert.Equal("data"u8.ToArray(), (await client.TryGetAsync("/a", Cancellation))!.Data.ToArray());
-        CoordinationException rejection = await Assert.ThrowsAsync<CoordinationException>(async () => await client.SetAsync("/a", default, null, Cancellation));
-        Assert.Equal(ErrorCode.NotReadOnly, rejection.Code);
+
+        // Apache's rejections overtake the reads that are in flight.
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => ReadAndWriteAsync(client)));
         Assert.False(session.Lost.IsCancellationRequested);
 
         // A client that does not allow read-only mode cannot connect.
@@ -81,6 +81,14 @@ public sealed class ReadOnlyClientTests
         ensemble.StartAll();
         await kazoo.WaitForExitAsync(Cancellation);
         Assert.True(kazoo.ExitCode == 0 && kazoo.Output.EndsWith("done\n", StringComparison.Ordinal), $"{kazoo.Output}{kazoo.Error}\n{ensemble}");
+    }
+
+    private static async Task ReadAndWriteAsync(CoordinationClient client)
+    {
+        Task<Znode?> reading = client.TryGetAsync("/a", Cancellation).AsTask();
+        Task<ZnodeStat> writing = client.SetAsync("/a", default, null, Cancellation).AsTask();
+        Assert.Equal(ErrorCode.NotReadOnly, (await Assert.ThrowsAsync<CoordinationException>(() => writing)).Code);
+        Assert.Equal("data"u8.ToArray(), (await reading)!.Data.ToArray());
     }
 
     private static CoordinationClient Reader(ProcessEnsemble ensemble) => new(new CoordinationOptions
