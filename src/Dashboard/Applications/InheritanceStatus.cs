@@ -12,26 +12,17 @@ internal sealed class InheritanceStatus(ICoordinationClient client)
 
     private volatile Sample? _latest;
 
-    public async Task<string[]> NotEnforcingAsync(CancellationToken cancellationToken)
+    public async Task<Sample> GetAsync(CancellationToken cancellationToken)
     {
         if (_latest is { } known && Stopwatch.GetElapsedTime(known.TakenAt) < ReuseFor)
-            return known.Servers;
+            return known;
 
         EnsembleStatus status = await client.GetEnsembleStatusAsync(
             new() { Timeout = EnsembleView.Probe.Timeout, IncludeMetrics = true }, cancellationToken);
-
-        // A server that is down exposes nothing. If none answers, however, nothing is confirmed.
-        if (status.Servers.All(static server => server.Problem is not null))
-            return [.. status.Servers.Select(static server => server.Address)];
-
-        // After a failed request, keep the server's previous answer, and ask again next time.
-        string[] servers = ServerChecks.NotConfirming(status, AclTree.IsInheritedOn);
-        if (ServerChecks.Unmeasured(status) is [_, ..] unmeasured)
-            return [.. servers, .. unmeasured.Intersect(_latest?.Servers ?? [], StringComparer.Ordinal)];
-
-        _latest = new(servers, Stopwatch.GetTimestamp());
-        return servers;
+        string[] unanswered = [.. from server in status.Servers where (server.Problem ?? server.MetricsProblem) is not null select server.Address];
+        return _latest = new(ServerChecks.NotConfirming(status, AclTree.IsInheritedOn), unanswered, Stopwatch.GetTimestamp());
     }
 
-    private sealed record Sample(string[] Servers, long TakenAt);
+    /// <summary>The servers that answered without confirming, and those that did not answer.</summary>
+    public sealed record Sample(string[] NotEnforcing, string[] Unanswered, long TakenAt);
 }

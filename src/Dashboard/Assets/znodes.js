@@ -85,11 +85,13 @@ function value({ path, stat, value }, canWrite) {
 
 const entries = acl => acl?.map(entry => h('div', null, h('code', null, text(entry.identity)), ' ', muted(entry.permissions))) ?? muted('No permission');
 
-const inherited = ({ path, acl, notEnforcedBy }) => [
+const inherited = ({ path, acl, notEnforcedBy, unanswered }) => [
     h('div', null, 'From ', h('a', { href: link('znodes', { path }) }, text(path))),
     entries(acl),
     notEnforcedBy.length > 0 && h('p', { class: 'note warn' },
         'Inherited ACLs are not enforced, or not reported, by ', text(notEnforcedBy.join(', ')), '. Without them, this znode is open to every client.'),
+    unanswered.length > 0 && h('p', { class: 'note warn' },
+        text(unanswered.join(', ')), ' did not answer, so the dashboard cannot confirm that inherited ACLs are enforced there.'),
 ];
 
 function details({ stat, acl, governing }) {

@@ -35,12 +35,13 @@ internal sealed class ZnodeViews(ZnodeReader reader, InheritanceStatus inheritan
         view["acl"] = Describe(acl.Owner == path ? entries : Acl.Open);
         if (!acl.IsOpen && acl.Owner != path)
         {
-            string[] servers = await inheritance.NotEnforcingAsync(cancellationToken);
+            InheritanceStatus.Sample servers = await inheritance.GetAsync(cancellationToken);
             view["governing"] = new JsonObject
             {
                 ["path"] = acl.Owner.Value,
                 ["acl"] = Describe(entries),
-                ["notEnforcedBy"] = ViewJson.List(servers.Select(static server => (JsonNode)server)),
+                ["notEnforcedBy"] = ViewJson.List(servers.NotEnforcing.Select(static server => (JsonNode)server)),
+                ["unanswered"] = ViewJson.List(servers.Unanswered.Select(static server => (JsonNode)server)),
             };
         }
 

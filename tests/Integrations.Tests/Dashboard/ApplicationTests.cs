@@ -4,8 +4,11 @@ using System.Text.Json.Nodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Coordination.Server;
+using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
 
@@ -101,7 +104,25 @@ public sealed class ApplicationTests
 
         Assert.Equal("/orders ip:127.0.0.1", $"{governing?["path"]} {governing?["acl"]![0]!["identity"]}");
         Assert.Equal(site.Server.ConnectionString, (string?)Assert.Single(governing!["notEnforcedBy"]!.AsArray()));
+        Assert.Empty(governing["unanswered"]!.AsArray());
         Assert.Null((await site.ViewAsync("znode?path=/orders"))["governing"]);
+    }
+
+    [Theory]
+    [InlineData("mntr")]
+    [InlineData("srvr")]
+    public async Task An_inherited_ACL_names_the_server_that_did_not_say_whether_it_applies_it(string dropped)
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow) });
+        await using FaultProxy link = CommandDropper.Start(server.ConnectionString, dropped);
+        await using Site site = await Site.StartAsync(connectionString: link.ConnectionString);
+        await site.CreateAsync("/orders/config");
+        await site.Client.SetAclAsync("/orders", [new(Permissions.All, "ip", "127.0.0.1")]);
+
+        JsonNode governing = (await site.ViewAsync("znode?path=/orders/config"))["governing"]!;
+
+        Assert.Empty(governing["notEnforcedBy"]!.AsArray());
+        Assert.Equal(link.ConnectionString, (string?)Assert.Single(governing["unanswered"]?.AsArray() ?? []));
     }
 
     [Fact]

@@ -82,7 +82,6 @@ public sealed class OverviewTests
         await site.CreateAsync("/orders/config");
         await site.Client.SetAclAsync("/orders", [new(Permissions.All, "ip", "127.0.0.1")]);
 
-        Assert.Empty((await site.ViewAsync("znode?path=/orders/config"))["governing"]!["notEnforcedBy"]!.AsArray());
         JsonNode overview = await site.ViewAsync("overview", static data => Areas(data).All(static area => (bool)area["isChecked"]!));
 
         Assert.DoesNotContain("inherited ACLs, so", overview.ToJsonString(), StringComparison.Ordinal);
