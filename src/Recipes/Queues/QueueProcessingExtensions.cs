@@ -28,7 +28,7 @@ public static class QueueProcessingExtensions
         this IDistributedQueue queue, Func<IQueueItem, CancellationToken, Task> handler, CancellationToken cancellationToken = default) =>
         queue.ProcessAsync(handler, logger: null, cancellationToken);
 
-    /// <inheritdoc cref="ProcessAsync(IDistributedQueue, Func{IQueueItem, CancellationToken, Task}, CancellationToken)"/>
+    /// <inheritdoc cref="ProcessAsync(IDistributedQueue, Func{IQueueItem, CancellationToken, Task}, CancellationToken)" path="/*[not(self::param)]"/>
     /// <param name="queue">The queue.</param>
     /// <param name="handler">Processes an item. Its token is canceled when the item's lock is lost or processing stops.</param>
     /// <param name="logger">
