@@ -107,26 +107,31 @@ public sealed class BlockedPoolTests
         await client.ConnectAsync();
         var context = RecipeContext.Of(client);
 
-        // StepAsync simulates a response whose continuation is stuck in the thread pool's queue.
-        Task<bool> call = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>
-        {
-            CancellationToken requests = default;
-            Task<bool> running = WaitLimit.RunAsync(context, "/locks/pool", TimeSpan.Zero, StepAsync, CancellationToken.None);
-            Assert.True(requests.WaitHandle.WaitOne(Hang.Limit));
-            return running;
-
-            async Task<bool> StepAsync(WaitLimit limit, CancellationToken token)
-            {
-                requests = token;
-                await Task.Yield();
-                token.ThrowIfCancellationRequested();
-                return true;
-            }
-        }));
+        // StepAsync simulates a response whose continuation runs only after the backlog has cleared. The backlog must keep moving, because
+        // a timer that is due together with another one waits in the thread pool's queue.
+        var cleared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        CancellationToken requests = default;
+        Task<bool> call = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(StartAndTimeOut, requeueAfter: TimeSpan.FromMilliseconds(5)));
+        cleared.SetResult();
 
         string message = (await Assert.ThrowsAsync<ConnectionUnavailableException>(() => call)).Message;
         Assert.Contains("thread pool is starved", message, StringComparison.Ordinal);
         Assert.DoesNotContain("no server responded", message, StringComparison.Ordinal);
+
+        Task<bool> StartAndTimeOut()
+        {
+            Task<bool> running = WaitLimit.RunAsync(context, "/locks/pool", TimeSpan.Zero, StepAsync, CancellationToken.None);
+            Assert.True(requests.WaitHandle.WaitOne(Hang.Limit));
+            return running;
+        }
+
+        async Task<bool> StepAsync(WaitLimit limit, CancellationToken token)
+        {
+            requests = token;
+            await cleared.Task;
+            token.ThrowIfCancellationRequested();
+            return true;
+        }
     }
 
     [Fact]
@@ -186,22 +191,14 @@ public sealed class BlockedPoolTests
         return (lost, clock.Elapsed);
     }
 
-    private static T WhileThePoolIsBlocked<T>(Func<T> observe)
+    private static T WhileThePoolIsBlocked<T>(Func<T> observe, TimeSpan? requeueAfter = null)
     {
         // Earlier tests can leave many threads, and only a backlog larger than their number counts as starvation.
         int blockers = Blockers + (2 * ThreadPool.ThreadCount);
         using var release = new ManualResetEventSlim();
         using var ended = new CountdownEvent(blockers);
         for (int i = 0; i < blockers; i++)
-        {
-            ThreadPool.UnsafeQueueUserWorkItem(
-                _ =>
-                {
-                    release.Wait();
-                    ended.Signal();
-                },
-                null);
-        }
+            ThreadPool.UnsafeQueueUserWorkItem(Block, null);
 
         try
         {
@@ -211,6 +208,14 @@ public sealed class BlockedPoolTests
         {
             release.Set();
             ended.Wait();
+        }
+
+        void Block(object? state)
+        {
+            if (release.Wait(requeueAfter ?? Timeout.InfiniteTimeSpan))
+                ended.Signal();
+            else
+                ThreadPool.UnsafeQueueUserWorkItem(Block, null);
         }
     }
 
