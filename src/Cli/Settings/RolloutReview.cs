@@ -44,7 +44,7 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         string summary = RolloutText.Summarize(origin.ForThisChange());
         if (status.Count(RolloutState.Rejected) > 0)
         {
-            foreach (string older in origin.DescribeRejectionsBefore())
+            foreach (string older in origin.DescribeRejectionsBefore(RolloutText.LabelOf))
                 call.Output.Note(older);
             return await HandleRejectionAsync(summary, status, cancellationToken);
         }
@@ -67,7 +67,9 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
 
     private async Task<int> HandleOlderRejectionAsync(RejectionOrigin origin, CancellationToken cancellationToken)
     {
-        string rejections = origin.DescribeOlderRejections();
+        string owners = origin.HeldBack is [_, ..] options ? $" of {options}" : "";
+        string rejections = string.Join('\n', origin.DescribeOlderRejections(RolloutText.LabelOf))
+            + $"\nTo find the invalid keys{owners}, use 'config history' on each root that the application reads. {RolloutText.StartRisk}";
         if (undoIfRejected && commit.Changes.Count > 0)
         {
             await UndoAsync(rejections, cancellationToken);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Coordination.Recipes;
+using Coordination.Recipes.Doctor;
 
 namespace Coordination.Cli.Znodes;
 
@@ -51,6 +52,5 @@ internal static class ZnodeOptions
     }
 
     /// <summary>Lists the first few paths for a message.</summary>
-    public static string Some(IReadOnlyCollection<string> paths) =>
-        string.Join(", ", paths.Take(5)) + (paths.Count > 5 ? Invariant($" and {paths.Count - 5:N0} more") : "");
+    public static string Some(IReadOnlyCollection<string> paths) => Quantities.Some(paths);
 }

@@ -36,7 +36,7 @@ export function finish(dialog, message, { root, revision, rollout, warning }) {
             update(notes, note('bad', error.message));
         });
     };
-    const isRejected = rollout?.rejected > 0;
+    const isRejected = rollout?.rejected > 0 && !rollout.change;
     const report = openDialog(isRejected ? 'Rejected change to' : 'Changed', root,
         rollout && [h('p', null, outcome(rollout)), instances(rollout)], warning && note('warn', warning), notes,
         h('footer', null, h('a', { class: 'button', href: link('history', { path: root }), onclick: close }, 'History'), button('Close', close),

@@ -9,6 +9,7 @@ export const needsAttention = status => Boolean(status.problem) || status.reject
 /** Says in one sentence what the running instances did with a configuration. */
 export function outcome(status) {
     if (status.problem) return 'The rollout is unknown.';
+    if (status.change) return `${status.change} A rejection may have begun before this change.`;
     const counts = states.filter(([state]) => status[state] > 0).map(([state]) => `${status[state]} ${state}`);
     if (status.warningCount > 0) counts.push(count(status.warningCount, 'warning'));
     if (status.notChecked.length > 0) counts.push('not checked');

@@ -47,6 +47,6 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
         committed();
         if (rollout is not null)
             status = await RootStatus.ReadAsync(source.Root, () => rollout.WaitAsync(RolloutWait, cancellationToken));
-        return new() { ["root"] = Writer.Root.Value, ["revision"] = commit.Revision, ["warning"] = commit.Warning, ["rollout"] = status.After(commit).ToJson() };
+        return new() { ["root"] = Writer.Root.Value, ["revision"] = commit.Revision, ["warning"] = commit.Warning, ["rollout"] = status.ToJson(commit) };
     }
 }

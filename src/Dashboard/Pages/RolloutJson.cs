@@ -43,6 +43,16 @@ internal static class RolloutJson
         })),
     };
 
+    /// <summary>Describes the rollout of one change. If it did not cause the rejections, <c>change</c> says what became of it.</summary>
+    public static JsonObject ToJson(this RootStatus status, ConfigurationCommit commit)
+    {
+        RootStatus after = status.After(commit);
+        var origin = new RejectionOrigin(commit, after.Instances);
+        JsonObject json = after.ToJson();
+        json["change"] = origin.IsThisChange ? null : origin.DescribeChange();
+        return json;
+    }
+
     /// <summary>Names a process as its locks and jobs do.</summary>
     private static string IdentityOf(ConfigurationInstance instance) => instance.Host.Length == 0
         ? ""

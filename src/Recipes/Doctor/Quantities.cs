@@ -10,6 +10,10 @@ internal static class Quantities
     /// <summary>Formats a count with its noun, such as <c>1,200 znodes</c>.</summary>
     public static string Count(long count, string noun) => Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
+    /// <summary>Lists the first five names, and counts the others.</summary>
+    public static string Some(IReadOnlyCollection<string> names) =>
+        string.Join(", ", names.Take(5)) + (names.Count > 5 ? Invariant($" and {names.Count - 5:N0} more") : "");
+
     public static string Bytes(long bytes) => bytes switch
     {
         < 1 << 10 => Invariant($"{bytes} B"),

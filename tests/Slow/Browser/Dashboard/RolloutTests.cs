@@ -77,6 +77,30 @@ public sealed class RolloutTests(Chromium chromium)
         await window.ShowsAsync("may not have their intended effect");
     }
 
+    [Fact]
+    public async Task A_valid_edit_is_not_blamed_for_an_older_rejection()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/Prices/Vat", "19");
+        await site.CreateAsync("/config/Fee", "1");
+        await using var hosts = new ThreeHosts(site.Server.ConnectionString);
+        await hosts.StartAsync(site.Client);
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
+        await window.Button("Edit Prices:Vat").ClickAsync();
+        await SaveAsync(window, "21%");
+        await window.ShowsAsync("Rejected change to", "dialog[open]");
+        await window.Button("Close").ClickAsync();
+
+        await window.Button("Edit Fee").ClickAsync();
+        await SaveAsync(window, "2");
+
+        await window.ShowsAsync("Prices:Vat is not an Int32", "dialog[open] .bad");
+        string report = await window.Page.Locator("dialog[open]").InnerTextAsync();
+        Assert.DoesNotContain("Rejected change", report, StringComparison.Ordinal);
+        Assert.Contains("This change is", report, StringComparison.Ordinal);
+        Assert.Equal(0, await window.Page.Locator("dialog[open] button.primary").CountAsync());
+    }
+
     private static async Task SaveAsync(DashboardWindow window, string value)
     {
         await window.Page.Locator("textarea").FillAsync(value);

@@ -1,7 +1,4 @@
-using Coordination.Cli.Znodes;
-using Coordination.Recipes;
-
-namespace Coordination.Cli.Settings;
+namespace Coordination.Recipes.Doctor;
 
 /// <summary>Separates what a change did from older rejections. An instance that holds back options reports every later change as rejected.</summary>
 internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<ConfigurationInstance> instances)
@@ -11,6 +8,9 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
     /// <summary>Whether an instance rejects something only since the change, or nothing suggests an older cause.</summary>
     public bool IsThisChange => Array.Exists(_rejecting, IsNew) || !Array.Exists(_rejecting, instance => IsOlder(instance) || MayBeOlder(instance));
 
+    /// <summary>The names of the options that the instances hold back, or an empty string.</summary>
+    public string HeldBack => HeldBackBy(_rejecting);
+
     /// <summary>Returns the instances. Those that reject only since the change come first, with the reason that it added.</summary>
     public ConfigurationInstance[] ForThisChange() =>
     [
@@ -19,16 +19,16 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
     ];
 
     /// <summary>Names the rejections that the instances reported before a change that is rejected too.</summary>
-    public IEnumerable<string> DescribeRejectionsBefore() =>
+    public IEnumerable<string> DescribeRejectionsBefore(Func<ConfigurationInstance, string> label) =>
         from instance in _rejecting
         where instance.RejectedBefore
         group instance by instance.Earlier?.Reason ?? instance.Reason into same
-        select $"Another rejection began before this change {On([.. same])}: {same.Key}";
+        select $"Another rejection began before this change {On([.. same], label)}: {same.Key}";
 
     /// <summary>Says what became of a change that did not cause the rejection.</summary>
     public string DescribeChange()
     {
-        string all = Formats.Count(instances.Count, "instance");
+        string all = Quantities.Count(instances.Count, "instance");
         ConfigurationInstance[] others = Array.FindAll(_rejecting, instance => !HasTaken(instance));
         if (commit.Changes.Count == 0)
             return "The configuration already had these values.";
@@ -37,7 +37,7 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
         if (others is [])
         {
             return Invariant($"This change is in effect on {instances.Count(HasTaken)} of {all}, ")
-                + $"except in the options that are held back: {HeldBackBy(_rejecting)}.";
+                + $"except in the options that are held back: {HeldBack}.";
         }
 
         if (Array.Exists(others, static instance => instance.HeldBack.Count == 0))
@@ -47,23 +47,17 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
             + $"{HeldBackBy(others)}. All other options, and IConfiguration, took it.";
     }
 
-    /// <summary>Names the rejections that the change did not cause, one to a line. The cause can be in any root, so no revision is named.</summary>
-    public string DescribeOlderRejections()
-    {
-        IEnumerable<string> lines =
-            from instance in _rejecting
-            group instance by instance.Reason into same
-            select $"A rejection {(same.Any(IsOlder) ? "began" : "may have begun")} before this change {On([.. same])}: {same.Key}";
-        string owners = HeldBackBy(_rejecting) is [_, ..] options ? $" of {options}" : "";
-        return $"{string.Join('\n', lines)}\nTo find the invalid keys{owners}, use 'config history' on each root that the application reads. "
-            + RolloutText.StartRisk;
-    }
+    /// <summary>Names the rejections that the change did not cause. The cause can be in any root, so no revision is named.</summary>
+    public IEnumerable<string> DescribeOlderRejections(Func<ConfigurationInstance, string> label) =>
+        from instance in _rejecting
+        group instance by instance.Reason into same
+        select $"A rejection {(same.Any(IsOlder) ? "began" : "may have begun")} before this change {On([.. same], label)}: {same.Key}";
 
-    private static string On(ConfigurationInstance[] some) =>
-        $"on {Formats.Count(some.Length, "instance")} ({ZnodeOptions.Some([.. some.Select(RolloutText.LabelOf)])})";
+    private static string On(ConfigurationInstance[] some, Func<ConfigurationInstance, string> label) =>
+        $"on {Quantities.Count(some.Length, "instance")} ({Quantities.Some([.. some.Select(label)])})";
 
     private static string HeldBackBy(ConfigurationInstance[] some) =>
-        ZnodeOptions.Some([.. some.SelectMany(static instance => instance.HeldBack).Distinct(StringComparer.Ordinal)]);
+        Quantities.Some([.. some.SelectMany(static instance => instance.HeldBack).Distinct(StringComparer.Ordinal)]);
 
     private static string[] NewlyHeldBack(ConfigurationInstance instance) =>
         [.. instance.HeldBack.Except(instance.Earlier?.HeldBack ?? [], StringComparer.Ordinal)];
@@ -71,7 +65,7 @@ internal sealed class RejectionOrigin(ConfigurationCommit commit, IReadOnlyList<
     /// <summary>An instance reports only one reason, which can be that of its older rejection.</summary>
     private static ConfigurationInstance WithNewReason(ConfigurationInstance instance) =>
         instance.Reason == instance.Earlier?.Reason && NewlyHeldBack(instance) is [_, ..] options
-            ? instance with { Reason = $"The change makes {ZnodeOptions.Some(options)} invalid." }
+            ? instance with { Reason = $"The change makes {Quantities.Some(options)} invalid." }
             : instance;
 
     private bool IsOlder(ConfigurationInstance instance) => commit.Changes.Count == 0 || instance.RejectedBefore;
