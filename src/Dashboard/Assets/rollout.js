@@ -9,7 +9,7 @@ export const needsAttention = status => Boolean(status.problem) || status.reject
 /** Says in one sentence what the running instances did with a configuration. */
 export function outcome(status) {
     if (status.problem) return 'The rollout is unknown.';
-    if (status.change) return `${status.change} A rejection may have begun before this change.`;
+    if (status.change) return status.change;
     const counts = states.filter(([state]) => status[state] > 0).map(([state]) => `${status[state]} ${state}`);
     if (status.warningCount > 0) counts.push(count(status.warningCount, 'warning'));
     if (status.notChecked.length > 0) counts.push('not checked');
@@ -21,12 +21,16 @@ export const counts = status => states.filter(([state]) => status[state] > 0).ma
 /** Lists the instances that have not applied a configuration, and the warnings of all instances. */
 export function instances(status) {
     const more = status.rejected + status.unknown - status.instances.length;
+
+    // If a change did not cause the rejections, they are all among the older ones.
+    const listed = status.instances.filter(instance => !status.change || instance.state !== 'rejected');
     return [
         status.problem && h('p', { class: 'note warn' }, text(status.problem, 1000)),
-        status.instances.map(instance => h('p', { class: `note ${instance.state === 'rejected' ? 'bad' : 'warn'}` },
+        listed.map(instance => h('p', { class: `note ${instance.state === 'rejected' ? 'bad' : 'warn'}` },
             processLabel(instance), ` (${instance.state}): `, text(instance.reason ?? '', 500))),
         more > 0 && h('p', null, muted(`And ${more} more.`)),
-        status.rejected > 0 && h('p', { class: 'consequence' }, 'The rejected values are still stored. ', text(status.effect ?? '', 1000),
+        status.older?.map(line => h('p', { class: 'note bad' }, text(line, 1000))),
+        status.rejected > 0 && h('p', { class: 'consequence' }, 'The rejected values are still stored. ', !status.change && text(status.effect ?? '', 1000),
             ' A new instance without a valid fallback file may fail to start.'),
         status.notChecked.length > 0 && h('p', null, muted('Not checked, because an instance has created no options from them: '),
             h('code', null, text(status.notChecked.join(', '), 500))),

@@ -48,8 +48,10 @@ internal static class RolloutJson
     {
         RootStatus after = status.After(commit);
         var origin = new RejectionOrigin(commit, after.Instances);
-        JsonObject json = after.ToJson();
+        IEnumerable<string> older = origin.IsThisChange ? origin.DescribeRejectionsBefore(IdentityOf) : origin.DescribeOlderRejections(IdentityOf);
+        JsonObject json = (after with { Instances = origin.ForThisChange() }).ToJson();
         json["change"] = origin.IsThisChange ? null : origin.DescribeChange();
+        json["older"] = ViewJson.List(older.Take(MaxListed).Select(static line => (JsonNode)line));
         return json;
     }
 

@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Dashboard.Tests;
 using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 
 namespace Coordination.Browser.Tests.Dashboard;
@@ -78,12 +79,12 @@ public sealed class RolloutTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task A_valid_edit_is_not_blamed_for_an_older_rejection()
+    public async Task An_edit_is_not_blamed_for_an_older_rejection()
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync("/config/Prices/Vat", "19");
-        await site.CreateAsync("/config/Fee", "1");
-        await using var hosts = new ThreeHosts(site.Server.ConnectionString);
+        await site.CreateAsync("/config/Fees/Fee", "1");
+        await using var hosts = new ThreeHosts(site.Server.ConnectionString) { AddOptions = static builder => builder.AddLiveOptions<Fees>("Fees") };
         await hosts.StartAsync(site.Client);
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
         await window.Button("Edit Prices:Vat").ClickAsync();
@@ -91,14 +92,22 @@ public sealed class RolloutTests(Chromium chromium)
         await window.ShowsAsync("Rejected change to", "dialog[open]");
         await window.Button("Close").ClickAsync();
 
-        await window.Button("Edit Fee").ClickAsync();
+        await window.Button("Edit Fees:Fee").ClickAsync();
         await SaveAsync(window, "2");
 
+        await window.ShowsAsync("A rejection began before this change", "dialog[open] .bad");
         await window.ShowsAsync("Prices:Vat is not an Int32", "dialog[open] .bad");
         string report = await window.Page.Locator("dialog[open]").InnerTextAsync();
         Assert.DoesNotContain("Rejected change", report, StringComparison.Ordinal);
         Assert.Contains("This change is", report, StringComparison.Ordinal);
         Assert.Equal(0, await window.Page.Locator("dialog[open] button.primary").CountAsync());
+        await window.Button("Close").ClickAsync();
+
+        await window.Button("Edit Fees:Fee").ClickAsync();
+        await SaveAsync(window, "2%");
+
+        await window.ShowsAsync("Rejected change to", "dialog[open]");
+        await window.ShowsAsync("Another rejection began before this change", "dialog[open]");
     }
 
     private static async Task SaveAsync(DashboardWindow window, string value)
@@ -106,5 +115,10 @@ public sealed class RolloutTests(Chromium chromium)
         await window.Page.Locator("textarea").FillAsync(value);
         await window.Button("Review changes").ClickAsync();
         await window.Button("Save").ClickAsync();
+    }
+
+    public sealed class Fees
+    {
+        public int Fee { get; set; }
     }
 }

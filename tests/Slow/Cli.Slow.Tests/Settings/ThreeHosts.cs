@@ -16,6 +16,9 @@ internal sealed class ThreeHosts(string server) : IAsyncDisposable
     /// <summary>The proxy through which the third application connects.</summary>
     public FaultProxy Link { get; } = FaultProxy.Start(server);
 
+    /// <summary>Adds further options to each application.</summary>
+    public Action<ICoordinationBuilder>? AddOptions { get; init; }
+
     /// <summary>Starts the applications and waits until each reports that it has applied the configuration.</summary>
     public async Task StartAsync(ICoordinationClient observer)
     {
@@ -45,7 +48,9 @@ internal sealed class ThreeHosts(string server) : IAsyncDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = name });
         builder.Configuration["ConnectionStrings:Coordination"] = connectionString;
         builder.Configuration["Coordination:SessionTimeout"] = "00:01:00";
-        builder.AddCoordination().AddConfiguration("/config", static source => source.ConnectTimeout = Hang.Limit).AddLiveOptions<T>("Prices");
+        ICoordinationBuilder coordination = builder.AddCoordination();
+        coordination.AddConfiguration("/config", static source => source.ConnectTimeout = Hang.Limit).AddLiveOptions<T>("Prices");
+        AddOptions?.Invoke(coordination);
         _hosts.Add(builder.Build());
         await _hosts[^1].StartAsync();
     }
