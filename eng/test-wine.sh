@@ -49,6 +49,11 @@ install_host() {
 
 run() {
   local name=$1 project=${1%%.*} file=$results/${1//\*/_} code=0 result
+  # These namespaces have no project of their own.
+  case $project in
+    Dashboard | ServiceDiscovery) project=Integrations ;;
+    Analyzers) project=Architecture ;;
+  esac
   if [[ ! -f $file.result ]] || [[ -n ${WINE_RETRY:-} && $(<"$file.result") != passed* ]]; then
     install_host "$project"
     DOTNET_ROOT_X64=$(windows_path "$work/dotnet") timeout --foreground --signal=KILL "${WINE_SECONDS:-60}" \
