@@ -1,6 +1,7 @@
 // The instances share 60 devices. Any instance accepts a command, and forwards it to the instance that runs the device.
 // The status 503 means that the command has not run, so a client can safely send it again.
 using System.Net;
+using System.Reactive;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Reactive.Threading.Tasks;
@@ -45,10 +46,15 @@ var config = new ForwarderRequestConfig { Version = HttpVersion.Version11 };
 // If the connection breaks, HttpClient repeats a request that waits for 100 Continue, which would hide that the command may have run.
 HttpTransformer withoutExpect = app.Services.GetRequiredService<ITransformBuilder>().Create(static rules => rules.AddRequestHeaderRemove("Expect"));
 
+ISubject<Unit> forwarded = Subject.Synchronize(new Subject<Unit>());
+
 app.MapPost("/devices/{id}", async (string id, string command, HttpContext context, Devices devices, IHttpForwarder forwarder) =>
 {
     if (!ids.Contains(id, StringComparer.Ordinal))
         return Results.NotFound();
+
+    if (context.Request.Headers.ContainsKey(ForwardedHeader))
+        forwarded.OnNext(Unit.Default);
 
     // The owners are only a hint, so the devices that this instance really runs decide.
     if (await devices.TrySendAsync(id, command))
@@ -74,6 +80,9 @@ app.MapPost("/drain", async (CancellationToken ct) =>
 {
     listed.OnNext([]);
     await changes.FirstAsync(latest => ids.All(id => latest.OwnerOf(id) is { } owner && owner != self)).ToTask(ct);
+
+    // An instance that is reconnecting to the servers still forwards here, and would get 502 when this one closes the connection.
+    await forwarded.Buffer(TimeSpan.FromSeconds(1)).Take(5).Any(static requests => requests.Count == 0).ToTask(ct);
 });
 
 await app.RunAsync();

@@ -72,11 +72,16 @@ internal sealed class GatewayInstance : IAsyncDisposable
         return response.StatusCode;
     }
 
-    /// <summary>Drains the instance under load, and then stops the load and the process, as a deployment does.</summary>
-    public async Task RetireAsync()
+    public async Task DrainAsync()
     {
         using HttpResponseMessage drained = await _http.PostAsync("/drain", content: null, Cancellation);
         Assert.Equal(HttpStatusCode.OK, drained.StatusCode);
+    }
+
+    /// <summary>Drains the instance under load, and then stops the load and the process, as a deployment does.</summary>
+    public async Task RetireAsync()
+    {
+        await DrainAsync();
         await EndLoadAsync();
         await StopAsync();
     }
@@ -123,7 +128,7 @@ internal sealed class GatewayInstance : IAsyncDisposable
                 return reply.Status != HttpStatusCode.ServiceUnavailable;
             },
             () => $"Device {device} is unavailable through {Url}. {_process.Output}");
-        Assert.Equal(HttpStatusCode.OK, reply.Status);
+        Assert.True(reply.Status == HttpStatusCode.OK, $"Device {device} got {reply.Status} through {Url}. {_process.Output}");
         Accepted.Enqueue(command);
         return reply.Body;
     }

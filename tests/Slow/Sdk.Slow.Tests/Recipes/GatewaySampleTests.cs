@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
@@ -14,6 +15,9 @@ namespace Coordination.Recipes.Tests;
 public sealed class GatewaySampleTests : IAsyncLifetime
 {
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
+
+    // A client waits up to 2 s between attempts to connect.
+    private static readonly TimeSpan LongestReconnect = TimeSpan.FromSeconds(3);
 
     private readonly List<GatewayInstance> _all = [];
     private EmbeddedServer _server = null!;
@@ -60,6 +64,21 @@ public sealed class GatewaySampleTests : IAsyncLifetime
         Assert.Equal(
             _all.SelectMany(static instance => instance.Accepted).Order(StringComparer.Ordinal),
             _all.SelectMany(static instance => instance.Ran).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Draining_outlasts_a_reconnect_and_still_ends_if_an_instance_keeps_forwarding()
+    {
+        GatewayInstance leaving = (await Task.WhenAll(StartAsync(), StartAsync()))[0];
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        long start = Stopwatch.GetTimestamp();
+
+        Task drained = leaving.DrainAsync();
+        while (!drained.IsCompleted && await pace.WaitForNextTickAsync(Cancellation))
+            await leaving.ForwardAsync(device: 1);
+
+        await drained;
+        Assert.InRange(Stopwatch.GetElapsedTime(start), LongestReconnect, Hang.Limit);
     }
 
     [Theory]
