@@ -47,7 +47,9 @@ internal sealed class SimulatedServer : IMemberState
     public const int QuarantineLimit = 3;
 
     private const int RecordDelay = 5000;
-    private const string ConfigurationFile = "/conf/zoo.cfg";
+
+    // The server uses the full path, which has a drive letter on Windows.
+    private static readonly string ConfigurationFile = Path.GetFullPath("/conf/zoo.cfg");
 
     private readonly SimulatedCluster _cluster;
     private readonly double _rate;
