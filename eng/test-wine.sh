@@ -43,8 +43,8 @@ install_runtime() {
 install_host() {
   NAME=Coordination.$1.Tests.dll perl -0777 -pe 's/c3ab8ff13720e8ad9047dd39466b3c8974e592c2fa383d4a3960714caef0c4f2/pack("a64", $ENV{NAME})/e' \
     <"$(pack Microsoft.NETCore.App.Host)/native/apphost.exe" >"$(output "$1").exe"
-  # Wine can hang when an exception passes through the code that reflection generates for a repeated call.
-  echo '{"runtimeOptions":{"configProperties":{"Switch.System.Reflection.ForceInterpretedInvoke":true}}}' >"$(output "$1").runtimeconfig.dev.json"
+  # See tests/Testing/StartupHook.cs.
+  echo '{"runtimeOptions":{"configProperties":{"STARTUP_HOOKS":"Coordination.Testing"}}}' >"$(output "$1").runtimeconfig.dev.json"
 }
 
 run() {
@@ -58,7 +58,7 @@ run() {
     install_host "$project"
     DOTNET_ROOT_X64=$(windows_path "$work/dotnet") timeout --foreground --signal=KILL "${WINE_SECONDS:-60}" \
       "$wine" "$(windows_path "$(output "$project").exe")" --filter-class "Coordination.$name" --no-progress --no-ansi --output Detailed \
-      </dev/null >"$file.log" 2>&1 || code=$?
+      --long-running 30 --xunit-diagnostics on </dev/null >"$file.log" 2>&1 || code=$?
     rm "$(output "$project")".{exe,runtimeconfig.dev.json}
     case $code in
       0) result=passed ;;
