@@ -98,7 +98,7 @@ internal sealed class LinkPort : IDisposable
             Socket client;
             try
             {
-                client = await listener.AcceptAsync();
+                client = await SocketAccept.NextAsync(listener, CancellationToken.None);
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
             {

@@ -39,9 +39,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     private readonly ElectionLinks _links = new(options.MyId);
     private readonly ElectionInbox _inbox = new();
     private readonly ConcurrentDictionary<long, ElectionConnection> _connections = new();
-    private readonly ConcurrentDictionary<long, Task> _work = new();
     private readonly SemaphoreSlim _handshakes = new(MaxHandshakes);
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly ShutdownScope _scope = new();
     private volatile ElectionAddressBook _addresses = new();
     private readonly ConcurrentQueue<Socket> _listeners = new();
     private long _lastNumber;
@@ -57,12 +56,12 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         Socket listener = await BindAsync(endpoint, cancellationToken).ConfigureAwait(false);
         var bound = (IPEndPoint)listener.LocalEndPoint!;
         if (_listeners.IsEmpty)
-            Run(() => options.Security.WatchCertificatesAsync(_stopping.Token));
+            Run(() => options.Security.WatchCertificatesAsync(_scope.Stopping));
         _listeners.Enqueue(listener);
         Run(() => AcceptAsync(listener));
 
         // If DisposeAsync ran during the bind, it missed this listener, so close it here.
-        if (_stopping.IsCancellationRequested)
+        if (_scope.Stopping.IsCancellationRequested)
             listener.Dispose();
         return bound;
     }
@@ -115,11 +114,11 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         {
             HostMatch match = options.Security.Identifies(connection.Stream, server)
                 ? HostMatch.Confirmed
-                : await options.Resolver.MatchAsync(_addresses.HostsOf(server), connection.Stream.Remote.Address, _stopping.Token).ConfigureAwait(false);
+                : await options.Resolver.MatchAsync(_addresses.HostsOf(server), connection.Stream.Remote.Address, _scope.Stopping).ConfigureAwait(false);
             report(match);
             if (match == HostMatch.Confirmed)
                 return;
-            await Task.Delay(IdentifyPause, TimeProvider.System, _stopping.Token).ConfigureAwait(false);
+            await Task.Delay(IdentifyPause, TimeProvider.System, _scope.Stopping).ConfigureAwait(false);
         }
         while (IsOpen(connection));
     });
@@ -129,18 +128,22 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        _scope.Stop();
         foreach (Socket listener in _listeners)
             listener.Dispose();
-        while (!_work.IsEmpty)
-        {
-            foreach (ElectionConnection connection in _connections.Values)
-                connection.Dispose();
-            await Task.WhenAll(_work.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        CloseConnections();
+        await _scope.Drained.ConfigureAwait(false);
 
-        _stopping.Dispose();
+        // A handshake can have completed meanwhile.
+        CloseConnections();
+        _scope.Dispose();
         _handshakes.Dispose();
+    }
+
+    private void CloseConnections()
+    {
+        foreach (ElectionConnection connection in _connections.Values)
+            connection.Dispose();
     }
 
     /// <summary>
@@ -159,7 +162,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             Task timeout = Task.Delay(server < options.MyId ? AnswerTimeout : 2 * AnswerTimeout, time, CancellationToken.None);
             Run(async () =>
             {
-                await timeout.WaitAsync(_stopping.Token).ConfigureAwait(false);
+                await timeout.WaitAsync(_scope.Stopping).ConfigureAwait(false);
                 if (connection.HeardAt == heardAt)
                     Release(connection);
             });
@@ -193,13 +196,15 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private async Task AcceptAsync(Socket listener)
     {
-        while (!_stopping.IsCancellationRequested)
+        while (!_scope.Stopping.IsCancellationRequested)
         {
             try
             {
-                Socket socket = await listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
+                Socket socket = await SocketAccept.NextAsync(listener, _scope.Stopping).ConfigureAwait(false);
+
+                // The handshake also runs during a stop, because it closes the socket.
                 if (_handshakes.Wait(0, CancellationToken.None))
-                    Run(() => HandleIncomingAsync(socket));
+                    RunEvenIfStopping(() => HandleIncomingAsync(socket));
                 else
                     socket.Dispose();
             }
@@ -207,7 +212,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             {
                 // One failed accept must not stop the listener, or this server could never vote again (ZOOKEEPER-2836).
                 events.Refused(null, e.Message);
-                await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, _stopping.Token).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, _scope.Stopping).ConfigureAwait(false);
             }
         }
     }
@@ -239,7 +244,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
         catch (Exception e) when (IsOrdinary(e))
         {
-            if (!_stopping.IsCancellationRequested)
+            if (!_scope.Stopping.IsCancellationRequested)
                 events.Refused(remote, e is OperationCanceledException ? "the handshake timed out" : e.Message);
             Abandon(socket, connection);
         }
@@ -265,18 +270,18 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             }
 
             PeerHost host = options.Resolver.HostOf(address.Host);
-            HostAddresses found = await host.FindAsync(_stopping.Token).ConfigureAwait(false);
+            HostAddresses found = await host.FindAsync(_scope.Stopping).ConfigureAwait(false);
             tried.Add(found);
             if (found.Addresses.Count == 0)
                 reason = found.Failure;
             foreach (IPAddress ip in found.Addresses)
             {
-                if (_stopping.IsCancellationRequested)
+                if (_scope.Stopping.IsCancellationRequested)
                     return;
 
                 try
                 {
-                    using var moved = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+                    using var moved = CancellationTokenSource.CreateLinkedTokenSource(_scope.Stopping);
                     Task<ElectionConnection> attempt = ConnectAsync(server, new IPEndPoint(ip, address.Port), found, moved.Token);
                     await host.CancelIfMovedAsync(ip, attempt, moved).ConfigureAwait(false);
                     ElectionConnection connection = await attempt.ConfigureAwait(false);
@@ -312,7 +317,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     /// <summary>Repeats an attempt if its lookup finds other addresses. It does so even after a success: another server may have the old one.</summary>
     private async Task RedialIfMovedAsync(long server, HostAddresses found, ElectionConnection? connection)
     {
-        await found.Lookup.WaitAsync(_stopping.Token).ConfigureAwait(false);
+        await found.Lookup.WaitAsync(_scope.Stopping).ConfigureAwait(false);
         if (!found.Outdated.IsCompleted)
             return;
 
@@ -440,7 +445,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private async Task ReconnectLaterAsync(long server, TimeSpan pause)
     {
-        await Task.Delay(pause, TimeProvider.System, _stopping.Token).ConfigureAwait(false);
+        await Task.Delay(pause, TimeProvider.System, _scope.Stopping).ConfigureAwait(false);
         Apply(static (links, id) => links.Reconnect(id), server);
     }
 
@@ -468,7 +473,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         long openedAt = TimeProvider.System.GetTimestamp();
         try
         {
-            while (await connection.ReadAsync(_stopping.Token).ConfigureAwait(false) is { } notification)
+            while (await connection.ReadAsync(_scope.Stopping).ConfigureAwait(false) is { } notification)
             {
                 connection.HeardAt = time.GetTimestamp();
                 lock (_lock)
@@ -506,7 +511,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
                     await connection.Stream.WriteAsync(message, limit.Token).ConfigureAwait(false);
                 }
 
-                await connection.WaitForMessageAsync(_stopping.Token).ConfigureAwait(false);
+                await connection.WaitForMessageAsync(_scope.Stopping).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (IsOrdinary(e))
@@ -556,33 +561,30 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         connection.Dispose();
     }
 
-    private TimeLimit Limit(TimeSpan timeout) => new(timeout, time, _stopping.Token);
+    private TimeLimit Limit(TimeSpan timeout) => new(timeout, time, _scope.Stopping);
 
-    /// <summary>Runs a task that disposal waits for. An unexpected exception stops the server.</summary>
     private void Run(Func<Task> work)
     {
-        if (_stopping.IsCancellationRequested)
-            return;
-
-        long number = Interlocked.Increment(ref _lastNumber);
-        Task task = Task.Run(async () =>
-        {
-            try
-            {
-                await work().ConfigureAwait(false);
-            }
-            catch (Exception e) when (IsOrdinary(e))
-            {
-                // The transport is stopping.
-            }
-            catch (Exception e)
-            {
-                events.Failed(e);
-            }
-        });
-        _work[number] = task;
-        _ = task.ContinueWith(_ => _work.TryRemove(number, out Task? _), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+        if (!_scope.Stopping.IsCancellationRequested)
+            RunEvenIfStopping(work);
     }
+
+    /// <summary>Runs a task that disposal waits for. An unexpected exception stops the server.</summary>
+    private void RunEvenIfStopping(Func<Task> work) => _scope.Run(async () =>
+    {
+        try
+        {
+            await work().ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsOrdinary(e))
+        {
+            // The transport is stopping.
+        }
+        catch (Exception e)
+        {
+            events.Failed(e);
+        }
+    });
 
     private static bool IsOrdinary(Exception e) =>
         e is IOException or SocketException or JuteFormatException or OperationCanceledException or ObjectDisposedException

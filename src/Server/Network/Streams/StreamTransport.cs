@@ -183,7 +183,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     {
         try
         {
-            Admit(listener, await listener.Socket.AcceptAsync(_scope.Stopping));
+            Admit(listener, await SocketAccept.NextAsync(listener.Socket, _scope.Stopping));
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
         {
