@@ -9,7 +9,7 @@
 #
 # Results and logs go to artifacts/wine/results, and a later run continues from them. Delete that folder to start again.
 # WINE_RETRY=1 repeats what did not pass. WINE_SECONDS sets the time limit (default 60). Exit code 0 only if everything chosen passed.
-# Wine 8 cannot create keys, so tests that issue certificates fail with 0x80090029.
+# Wine 8 cannot create or import private keys, so tests that need one fail with 0x80090029 or 0x80090027.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

@@ -25,7 +25,7 @@ public sealed class ReleaseTests
     public static TheoryData<string, string> Packages =>
     [
         .. from release in ReleasedFiles.Versions
-           from file in Directory.GetFiles(ReleasedFiles.PathOf(release, "api"), "Coordination.*.txt")
+           from file in Directory.GetFiles(ReleasedFiles.PathOf(release, "api"), "Coordination*.txt")
            select (release, Path.GetFileNameWithoutExtension(file)),
     ];
 

@@ -27,7 +27,7 @@ public sealed class JobRegistrationTests : IAsyncDisposable
     [InlineData("TimeZone:Id")]
     public async Task A_time_zone_from_configuration_takes_effect_and_a_later_change_is_reported(string key)
     {
-        _builder.Configuration[$"Job:{key}"] = "Europe/Berlin";
+        _builder.Configuration[$"Job:{key}"] = TimeZoneIds.Of("Europe/Berlin");
         _builder.Services.AddOptions<ScheduledJobOptions>("report").BindConfiguration("Job");
         await StartAsync("0 2 * * *");
 
@@ -58,7 +58,7 @@ public sealed class JobRegistrationTests : IAsyncDisposable
         _builder.Services.Configure<ScheduledJobOptions>(static options => options.SkipMissedRuns = true);
         _builder.Services.AddOptions<ScheduledJobOptions>("Report").BindConfiguration("Job");
         _builder.AddCoordination().AddScheduledJob(
-            "daily", TimeSpan.FromDays(1), RunAsync, static options => options.TimeZone = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
+            "daily", TimeSpan.FromDays(1), RunAsync, static options => options.TimeZone = TimeZoneIds.Find("Europe/Berlin"));
         await StartAsync("@daily");
 
         foreach (string text in (string[])["named ''", "named 'Report'", "daily has a fixed period"])

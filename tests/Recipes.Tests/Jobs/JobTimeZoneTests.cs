@@ -20,7 +20,7 @@ public sealed class JobTimeZoneTests
     [InlineData("@hourly", "2027-10-30 23:30Z", "31 00:00, 31 01:00, 31 02:00")]
     public void Dublin_has_the_schedule_of_London(string cron, string from, string expected) => Assert.All(["Europe/London", "Europe/Dublin"], id =>
     {
-        JobSchedule schedule = JobSchedule.Parse(cron) with { Zone = TimeZoneInfo.FindSystemTimeZoneById(id) };
+        JobSchedule schedule = JobSchedule.Parse(cron) with { Zone = TimeZoneIds.Find(id) };
         DateTimeOffset[] times = [.. RunsAfter(schedule, DateTimeOffset.Parse(from, CultureInfo.InvariantCulture)).Take(3)];
 
         Assert.Equal(expected, string.Join(", ", times.Select(static time => time.ToString("dd HH:mm", CultureInfo.InvariantCulture))));
@@ -62,7 +62,7 @@ public sealed class JobTimeZoneTests
     [InlineData("Pacific/Auckland")]
     public void The_ends_of_the_calendar_are_valid_input(string id)
     {
-        JobSchedule schedule = JobSchedule.Parse("0 2 * * *") with { Zone = TimeZoneInfo.FindSystemTimeZoneById(id) };
+        JobSchedule schedule = JobSchedule.Parse("0 2 * * *") with { Zone = TimeZoneIds.Find(id) };
 
         Assert.NotNull(schedule.After(DateTimeOffset.MinValue));
         Assert.Null(schedule.After(DateTimeOffset.MaxValue.AddHours(-1)));

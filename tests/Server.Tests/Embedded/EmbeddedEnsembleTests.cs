@@ -281,6 +281,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         taken.Listen();
         using ReservedPort free = new();
+        free.AllowListener();
         string joining = $"server.{moved.Id}=127.0.0.1:{((IPEndPoint)taken.LocalEndPoint!).Port}:{free.Port};127.0.0.1:{moved.Port}";
         using RawClient client = await ConnectAsync(ensemble.Leader!);
         RawReply reply = await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(joining, null, null, -1));

@@ -55,6 +55,9 @@ public sealed class EmbeddedServerTests
         using RawClient silent = await RawClient.ConnectAsync(endpoint, 600);
         using RawClient pinging = await RawClient.ConnectAsync(endpoint, 600);
         _time.Advance(TimeSpan.FromMilliseconds(400));
+
+        // The first ping can be read by a loop iteration that began before the clock advanced.
+        await pinging.CallAsync(OpCode.Ping, default(EmptyRecord));
         await pinging.CallAsync(OpCode.Ping, default(EmptyRecord));
         _time.Advance(TimeSpan.FromMilliseconds(400));
 

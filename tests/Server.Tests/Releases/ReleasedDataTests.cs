@@ -295,7 +295,7 @@ public sealed partial class ReleasedDataTests
             hosts.CopyFrom(ReleasedFiles.PathOf(release, "grown", $"host-{id}"), id);
             hosts.Deploy(id, [.. ids.Where(listed => listed == 1 || listed == id)]);
             string folder = hosts.PathOf(id, "");
-            string[] lists = [.. Directory.GetFiles(folder, "zoo.cfg.dynamic.*"), .. Directory.GetFiles(hosts.PathOf(id, "data"), "members.l*")];
+            string[] lists = [.. Directory.GetFiles(folder, "zoo.cfg.dynamic*"), .. Directory.GetFiles(hosts.PathOf(id, "data"), "members.l*")];
             foreach (string name in lists.Select(file => Path.GetRelativePath(folder, file)))
                 Array.ForEach(ids, other => hosts.Edit(id, name, $"127.0.0.{other}:2888:3888:participant", hosts.LineOf(other)));
         }

@@ -283,7 +283,10 @@ public sealed class ApplicationCodeTests : HostFixture
         await UntilAsync(() => Request(host).Vat == 21, "requests get the next change");
         Assert.Equal(RolloutState.Unknown, Assert.Single(await ConfigurationRollout.GetInstancesAsync(Writer, "/config")).State);
         release.Set();
-        await UntilAsync(() => notified == 21 && Saved()["Prices:Vat"] == "21", "the listener catches up");
+        await UntilAsync(() => notified == 21, "the listener catches up");
+
+        // Windows refuses to replace a file that is being read, and the retry needs the clock.
+        await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => Saved()["Prices:Vat"] == "21", "the value is saved");
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
     }
 

@@ -202,8 +202,11 @@ public sealed class EarlierValuesTests : HostFixture
         await Task.Run(HostConfiguration.FindIn(ConfigurationOf(host)).Single().Review);
         Assert.Equal("old", Saved()["Db"]);
 
+        // Windows refuses to replace a file that is being read, and the retry would wait for the fake clock.
+        long oldLength = new FileInfo(Fallback).Length;
         factory.Create("library");
-        await UntilAsync(() => Saved()["Db"] == "new", "the values are saved");
+        await UntilAsync(() => new FileInfo(Fallback).Length != oldLength, "the values are saved");
+        Assert.Equal("new", Saved()["Db"]);
 
         await ChangeAsync("""{"Db":"unchecked","Mail":{"Vat":101}}""");
         Assert.Equal("new", Saved()["Db"]);
