@@ -20,6 +20,16 @@ public sealed class TidyTests
     private static readonly string[] Everything = ["src", "tests", "samples", "bench"];
 
     [Fact]
+    public void Git_can_check_out_every_file_on_Windows()
+    {
+        var root = new DirectoryInfo(Repository.Root);
+        string[] folders = [.. root.EnumerateDirectories().Select(static folder => folder.Name).Except([".git", "artifacts"], StringComparer.Ordinal)];
+        IEnumerable<string> files = root.EnumerateFiles().Select(static file => file.Name).Concat(Repository.Files("*", folders));
+
+        Assert.DoesNotContain(files, static file => file.AsSpan().ContainsAny("<>:\"\\|?*"));
+    }
+
+    [Fact]
     public void Types_stay_within_the_line_limit_counting_all_their_partial_declarations() => Assert.Equal(
         Allowed("type"),
         Types().Select(static type => (type.Key, Lines: type.Sum(LinesOf)))
