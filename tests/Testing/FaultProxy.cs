@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Coordination.Server.Network;
 
 namespace Coordination.Testing;
 
@@ -178,7 +179,12 @@ public sealed class FaultProxy : IAsyncDisposable
             Socket client;
             try
             {
-                client = await _listener.AcceptAsync(_stopping.Token);
+                client = await SocketAccept.NextAsync(_listener, _stopping.Token);
+            }
+            catch (SocketException exception) when (exception.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
+            {
+                // On Windows and macOS, an accept fails if the client has already disconnected.
+                continue;
             }
             catch (Exception exception) when (exception is OperationCanceledException or SocketException or ObjectDisposedException)
             {
