@@ -58,7 +58,7 @@ run() {
     install_host "$project"
     DOTNET_ROOT_X64=$(windows_path "$work/dotnet") timeout --foreground --signal=KILL "${WINE_SECONDS:-60}" \
       "$wine" "$(windows_path "$(output "$project").exe")" --filter-class "Coordination.$name" --no-progress --no-ansi --output Detailed \
-      --long-running 30 --xunit-diagnostics on </dev/null >"$file.log" 2>&1 || code=$?
+      </dev/null >"$file.log" 2>&1 || code=$?
     rm "$(output "$project")".{exe,runtimeconfig.dev.json}
     case $code in
       0) result=passed ;;
