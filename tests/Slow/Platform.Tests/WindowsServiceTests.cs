@@ -25,7 +25,11 @@ public sealed class WindowsServiceTests(Launcher launcher)
                 Assert.NotNull(await client.ExistsAsync("/start1"));
             }
 
+            // Unlike Windows, Wine does not wait until the service has stopped.
             await wine.RunAsync("net", "stop", "Coordination");
+            string state = "";
+            await Eventually.HoldsAsync(
+                async () => (state = await wine.RunAsync("sc", "query", "Coordination")).Contains("STOPPED", StringComparison.Ordinal), () => state);
         }
 
         Assert.True(Directory.Exists(directory.Combine("data/version-2")));
