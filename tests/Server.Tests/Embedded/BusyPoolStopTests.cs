@@ -22,25 +22,29 @@ public sealed class BusyPoolStopTests
         ThreadPool.GetMaxThreads(out int most, out int completions);
         ThreadPool.GetMinThreads(out int least, out _);
         using CountdownEvent blocked = new(least - 1);
-        TaskCompletionSource release = new();
+
+        // Not disposed, because the blocked threads may still use it after the test.
+        ManualResetEventSlim release = new();
         try
         {
             // The limit cannot be lower than the minimum, so the other threads are blocked.
             Assert.True(ThreadPool.SetMaxThreads(least, completions));
             for (int i = 1; i < least; i++)
                 ThreadPool.UnsafeQueueUserWorkItem(_ => Block(), null);
-            return blocked.Wait(Hang.Limit) && Task.Run(work).Wait(Hang.Limit);
+            Assert.True(blocked.Wait(Hang.Limit));
+            Task running = Task.Run(work);
+            return SpinWait.SpinUntil(() => running.IsCompleted, Hang.Limit) && running.IsCompletedSuccessfully;
         }
         finally
         {
-            release.SetResult();
+            release.Set();
             ThreadPool.SetMaxThreads(most, completions);
         }
 
         void Block()
         {
             blocked.Signal();
-            release.Task.Wait();
+            release.Wait();
         }
     }
 }

@@ -26,7 +26,7 @@ public sealed class TidyTests
         string[] folders = [.. root.EnumerateDirectories().Select(static folder => folder.Name).Except([".git", "artifacts"], StringComparer.Ordinal)];
         IEnumerable<string> files = root.EnumerateFiles().Select(static file => file.Name).Concat(Repository.Files("*", folders));
 
-        Assert.DoesNotContain(files, static file => file.AsSpan().ContainsAny("<>:\"\\|?*"));
+        Assert.DoesNotContain(files, static file => file.Any(static letter => letter is '<' or '>' or ':' or '"' or '\\' or '|' or '?' or '*'));
     }
 
     [Fact]
