@@ -78,6 +78,8 @@ internal sealed class LockCommand : CliCommand
                 await OpenZnodeWarning.WarnAsync(call, [target.Path], signals.Interrupted);
             }
 
+            // Starting a process blocks, so leave the client's I/O thread, on which the acquisition may have completed.
+            await Task.Yield();
             TimeSpan grace = client.Session.Timeout / GraceDivisor;
             if (handle.HandleLostToken.IsCancellationRequested)
                 throw new CliException(ExitCodes.LockLost, $"Lost the lock {target} before the command started.");
