@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// The options use the registration's key as their name, for example
 /// <c>services.Configure&lt;ServiceRegistrationOptions&gt;("orders", section)</c>.
 /// </remarks>
-public sealed class ServiceRegistrationOptions
+public sealed class ServiceRegistrationOptions : BindableOptions
 {
     /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
     /// <remarks>Unless you set it, <see cref="Client.CoordinationOptions.SharedServicesPath"/> is used too.</remarks>

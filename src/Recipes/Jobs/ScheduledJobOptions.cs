@@ -6,7 +6,7 @@ using static System.Threading.Timeout;
 namespace Coordination.Recipes;
 
 /// <summary>Provides options for a scheduled job. The options are named after the job, or <c>"key:name"</c> with a keyed client.</summary>
-public sealed class ScheduledJobOptions
+public sealed class ScheduledJobOptions : BindableOptions
 {
     /// <summary>The default of <see cref="BasePath"/>.</summary>
     public const string DefaultBasePath = "/scheduled-jobs";

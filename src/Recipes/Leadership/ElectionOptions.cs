@@ -1,7 +1,7 @@
 namespace Coordination.Recipes;
 
 /// <summary>Provides the options that are common to all election participants.</summary>
-public abstract class ElectionOptions
+public abstract class ElectionOptions : BindableOptions
 {
     // Timers support at most 2^32 milliseconds, which is just over 49 days.
     private protected static readonly TimeSpan LongestTime = TimeSpan.FromDays(49);

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Provides options for the locks of a client.</summary>
-public sealed class LockOptions
+public sealed class LockOptions : BindableOptions
 {
     // Timers support at most 2^32 milliseconds, which is just over 49 days.
     private static readonly TimeSpan LongestHoldTime = TimeSpan.FromDays(49);

@@ -2,7 +2,7 @@ namespace Coordination.Recipes;
 
 /// <summary>Provides options for an <see cref="IPartitionedService"/>.</summary>
 /// <remarks>The name of the options is the service's path, or <c>"key:path"</c> with a keyed builder.</remarks>
-public sealed class PartitionedServiceOptions
+public sealed class PartitionedServiceOptions : BindableOptions
 {
     /// <summary>
     /// Gets or sets how long work can continue after its partition has moved or was removed, or the host has begun to stop. The default is zero.

@@ -13,42 +13,36 @@ internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfig
 {
     public ValidateOptionsResult Validate(string? name, TOptions options)
     {
-        if (name != optionsName || configuration is null)
+        if (name != optionsName || configuration is null || options is not BindableOptions bound)
             return ValidateOptionsResult.Skip;
 
         foreach ((string option, TimeSpan? value) in DurationsOf(options))
         {
-            if (value is { Days: > 0 and int days } && value == TimeSpan.FromDays(days)
-                && FindSetting(configuration, option, days) is { } key)
+            // The last section that has the key supplied the value, unless code has changed it since.
+            IConfigurationSection? setting = bound.BoundSections.Select(section => configuration.GetSection(KeyReads.Combine(section, option)))
+                .LastOrDefault(static candidate => candidate.Value is not null);
+            if (!TimeSpan.TryParse(setting?.Value, CultureInfo.InvariantCulture, out TimeSpan parsed) || parsed != value)
+                continue;
+
+            if (int.TryParse(setting.Value, CultureInfo.InvariantCulture, out int days) && days > 0)
             {
                 return ValidateOptionsResult.Fail(OneLine(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{typeof(TOptions).Name} '{name}': {option} is set to the bare number {days} (at {key}), which .NET reads as days. "
+                    $"{typeof(TOptions).Name} '{name}': {option} is set to the bare number {days} (at {setting.Path}), which .NET reads as days. "
                     + $"Write \"{TimeSpan.FromSeconds(days):c}\" for {days} s, or \"{value:c}\" if you mean days.")));
             }
 
-            if (value is { Days: >= 24 and int hours } && FindHours(configuration, option, value.Value) is { } place)
+            if (value is { Days: >= 24 and int hours } && setting.Value.Split(':') is [var first, _, _] && !first.Contains('.', StringComparison.Ordinal))
             {
                 return ValidateOptionsResult.Fail(OneLine(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{typeof(TOptions).Name} '{name}': {option} begins with {hours} (at {place}), which .NET reads as days because it is "
+                    $"{typeof(TOptions).Name} '{name}': {option} begins with {hours} (at {setting.Path}), which .NET reads as days because it is "
                     + $"above 23. Write \"{TimeSpan.FromHours(hours):c}\" for {hours} hours, or \"{value:c}\" if you mean days.")));
             }
         }
 
         return ValidateOptionsResult.Success;
     }
-
-    private static string? FindSetting(IConfiguration configuration, string option, int days) => configuration.AsEnumerable()
-        .FirstOrDefault(setting => string.Equals(ConfigurationPath.GetSectionKey(setting.Key), option, StringComparison.OrdinalIgnoreCase)
-            && int.TryParse(setting.Value, CultureInfo.InvariantCulture, out int number) && number == days)
-        .Key;
-
-    private static string? FindHours(IConfiguration configuration, string option, TimeSpan value) => configuration.AsEnumerable()
-        .FirstOrDefault(setting => string.Equals(ConfigurationPath.GetSectionKey(setting.Key), option, StringComparison.OrdinalIgnoreCase)
-            && setting.Value?.Split(':') is [var first, _, _] && !first.Contains('.', StringComparison.Ordinal)
-            && TimeSpan.TryParse(setting.Value, CultureInfo.InvariantCulture, out TimeSpan parsed) && parsed == value)
-        .Key;
 
     private static (string Option, TimeSpan? Value)[] DurationsOf(TOptions options) => options switch
     {

@@ -36,6 +36,42 @@ public sealed class UnitlessDurationTests
         Assert.Contains("GracePeriod is set to the bare number 10", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("1", 1, null)]
+    [InlineData("1", 1, "1.00:00:00")]
+    [InlineData("24:00:00", 24, null)]
+    public void A_key_that_is_not_bound_to_the_option_does_not_count(string unrelated, int days, string? own) =>
+        Assert.Equal(TimeSpan.FromDays(days), ResolveJob([new("Smtp:Timeout", unrelated), new("Job:Timeout", own)], (options, root) =>
+            options.Configure(job => job.Timeout = TimeSpan.FromDays(days)).Bind(root.GetSection("Job"))).Timeout);
+
+    [Theory]
+    [InlineData("section")]
+    [InlineData("path")]
+    [InlineData("delegate")]
+    [InlineData("two sections")]
+    public void A_bound_key_is_named_however_it_is_bound(string way)
+    {
+        var refused = Assert.Throws<OptionsValidationException>(() => ResolveJob([new("Smtp:Timeout", "1"), new("Jobs:Report:Timeout", "1")], (options, root) => _ = way switch
+        {
+            "section" => options.Bind(root.GetSection("Jobs:Report")),
+            "path" => options.BindConfiguration("Jobs:Report"),
+            "delegate" => options.Configure(job => root.GetSection("Jobs:Report").Bind(job)),
+            _ => options.BindConfiguration("Jobs:Report").BindConfiguration("Jobs"),
+        }));
+
+        Assert.Contains("(at Jobs:Report:Timeout)", refused.Message, StringComparison.Ordinal);
+    }
+
+    private static ScheduledJobOptions ResolveJob(KeyValuePair<string, string?>[] settings, Action<OptionsBuilder<ScheduledJobOptions>, IConfiguration> configure)
+    {
+        IConfiguration root = new ConfigurationBuilder().AddInMemoryCollection(settings.Where(static setting => setting.Value is not null)).Build();
+        IServiceCollection services = new ServiceCollection().AddSingleton(root);
+        services.AddRecipeOptions<ScheduledJobOptions>("report", configure: null, static _ => null);
+        configure(services.AddOptions<ScheduledJobOptions>("report"), root);
+        using ServiceProvider provider = services.BuildServiceProvider();
+        return provider.OptionsNamed<ScheduledJobOptions>("report");
+    }
+
     private static void AssertRule<TOptions>(string option)
         where TOptions : class
     {

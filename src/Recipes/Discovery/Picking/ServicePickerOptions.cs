@@ -35,7 +35,7 @@ public enum PickStrategy
 /// The options for an <see cref="HttpClient"/> are named after that client, for example
 /// <c>services.Configure&lt;ServicePickerOptions&gt;("orders", section)</c>.
 /// </remarks>
-public sealed class ServicePickerOptions
+public sealed class ServicePickerOptions : BindableOptions
 {
     /// <summary>Gets or sets the selection strategy. The default is <see cref="PickStrategy.RoundRobin"/>.</summary>
     public PickStrategy Strategy { get; set; }
