@@ -1,7 +1,9 @@
+using System.Collections;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -35,6 +37,10 @@ internal static class BindableType
             return null;
         }
     }
+
+    /// <summary>Whether a value is a collection such as a default <c>ImmutableArray</c>, whose members throw.</summary>
+    public static bool IsUninitialized(object? value) =>
+        value is IEnumerable and ValueType && value.Equals(RuntimeHelpers.GetUninitializedObject(value.GetType()));
 
     public static bool IsScalar(Type type) => type == typeof(byte[]) || TypeDescriptor.GetConverter(type).CanConvertFrom(typeof(string));
 

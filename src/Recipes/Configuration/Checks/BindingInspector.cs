@@ -57,6 +57,7 @@ internal sealed class BindingInspector(bool isStrict)
         if (BindableType.TakesAnything(declared))
             return false;
 
+        bound = BindableType.IsUninitialized(bound) && !BindableType.IsScalar(declared) ? null : bound;
         (string key, string? text) = section is IConfigurationSection named ? (named.Path, named.Value) : ("", null);
         Type type = Nullable.GetUnderlyingType(declared) ?? declared;
         IConfigurationSection[] children = BindableType.IsScalar(type) && text is not null ? [] : [.. section.GetChildren()];
@@ -130,10 +131,10 @@ internal sealed class BindingInspector(bool isStrict)
 
     private bool VisitElements(string key, IConfigurationSection[] elements, Type[] types, object? bound)
     {
+        int earlier = Findings.Count;
         if (types is [var unsupported, _] && !BindableType.IsKeyType(unsupported) && elements.Length > 0 && bound is not ICollection { Count: > 0 })
             Add(new(key, $"is ignored, because .NET does not bind a dictionary with {unsupported.Name} keys. Use string keys."));
 
-        int earlier = Findings.Count;
         _collectionDepth++;
         for (int i = 0; i < elements.Length; i++)
         {
@@ -149,8 +150,14 @@ internal sealed class BindingInspector(bool isStrict)
         _collectionDepth--;
         if (types.Length == 1 && bound is IEnumerable items && items.Cast<object?>().Skip(elements.Length).Any())
             return Add(new(key, "is added to the elements that the options already have. Leave the property's default empty, and bind it only once."));
-        return Findings.Count == earlier && bound is IList shorter && shorter.Count < elements.Count(HasContent)
-            && Add(new(key, "has elements that the binder cannot create or add."));
+        bool lacksElements = bound switch
+        {
+            IList list => list.Count < elements.Count(HasContent),
+            IDictionary entries when types[0] == typeof(string) => elements.Any(element => HasContent(element) && !entries.Contains(element.Key)),
+            IEnumerable others => elements.Any(HasContent) && !others.Cast<object?>().Any(),
+            _ => false,
+        };
+        return Findings.Count == earlier && lacksElements && Add(new(key, "has elements that the binder cannot create or add."));
 
         static bool HasContent(IConfigurationSection section) => !string.IsNullOrEmpty(section.Value) || section.GetChildren().Any(HasContent);
 

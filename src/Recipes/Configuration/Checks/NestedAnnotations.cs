@@ -47,7 +47,7 @@ internal sealed class NestedAnnotations
 
     private void Visit(object? value, string path, int depth)
     {
-        if (value is null or IConvertible or byte[] || depth == MaxDepth || !_visited.Add(value))
+        if (value is null or IConvertible or byte[] || BindableType.IsUninitialized(value) || depth == MaxDepth || !_visited.Add(value))
             return;
 
         Type type = value.GetType();
