@@ -28,8 +28,8 @@ public static class CoordinationOptionsMonitorExtensions
     /// <param name="monitor">The options monitor to observe.</param>
     /// <param name="name">The name of the options instance, or <see langword="null"/> for the default instance.</param>
     /// <param name="comparer">
-    /// The comparer that detects changes. By default, a type's own <c>Equals</c> method is used if it has one; otherwise, and for records,
-    /// its properties are compared, including the values under an <c>IConfigurationSection</c>. With Native AOT, nested objects are compared
+    /// The comparer that detects changes. By default, the properties and fields of the options are compared,
+    /// including the values under an <c>IConfigurationSection</c>. With Native AOT, nested objects are compared
     /// only by their own equality, so options that contain classes without value equality are emitted on every reload.
     /// The result of a <see cref="Lazy{T}"/> or a task is not compared. Plain options are emitted whenever setup code assigns a new one.
     /// </param>

@@ -25,6 +25,7 @@ internal sealed class OptionsState
     private readonly List<object?> _parts = [];
     private readonly Dictionary<object, int> _visited = new(ReferenceEqualityComparer.Instance);
     private readonly List<object?> _deferred = [];
+    private readonly object? _options;
     private readonly Type? _onlyKnownType;
     private bool _isIncomplete;
 
@@ -32,7 +33,7 @@ internal sealed class OptionsState
     /// <param name="onlyKnownType">With Native AOT, the only type whose properties are available to reflection; otherwise null.</param>
     public OptionsState(object? options, Type? onlyKnownType)
     {
-        _onlyKnownType = onlyKnownType;
+        (_options, _onlyKnownType) = (options, onlyKnownType);
         Add(() => options, depth: 0);
         if (_deferred.Count > 0 && LiveOptions.RunOf(options) is { } run)
             _parts.AddRange(StoredKeysOf(run).Append(LiveOptions.OtherReloadsBefore(options)));
@@ -45,11 +46,13 @@ internal sealed class OptionsState
     {
         try
         {
-            return !x!._isIncomplete && !y!._isIncomplete && x._parts.SequenceEqual(y._parts);
+            // Properties and Equals methods can hide a value, such as the text that a type converter has parsed.
+            return !x!._isIncomplete && !y!._isIncomplete && x._parts.SequenceEqual(y._parts)
+                && (x._onlyKnownType is not null || FieldComparison.ProvesEqual(x._options, y._options));
         }
         catch (Exception)
         {
-            // The application's Equals method threw, so treat the value as changed.
+            // The application's Equals method threw, or it is modifying a collection, so treat the value as changed.
             return false;
         }
     });
@@ -59,7 +62,7 @@ internal sealed class OptionsState
     /// reference and ignores the password in a URI.
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Only checks which type declares Equals. A trimmed override is never called.")]
-    private static bool HasOwnEquality(Type type) =>
+    public static bool HasOwnEquality(Type type) =>
         type.GetMethod(nameof(Equals), [type]) is { DeclaringType: { } declaring } equals
         && type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object)
         && declaring != typeof(ValueType) && !equals.IsDefined(typeof(CompilerGeneratedAttribute));
@@ -120,13 +123,19 @@ internal sealed class OptionsState
         {
             case IConfiguration configuration:
                 _parts.AddRange(configuration.AsEnumerable().Select(static pair => (object?)(pair.Key, pair.Value)));
-                break;
+                return;
             case IDictionary dictionary:
                 AddItems(dictionary.Keys, depth);
                 AddItems(dictionary.Values, depth);
                 break;
             case IEnumerable items:
                 AddItems(items, depth);
+                break;
+        }
+
+        switch (value)
+        {
+            case IEnumerable when FieldComparison.IsStandardCollection(value.GetType()):
                 break;
             case var _ when _onlyKnownType is not null && value.GetType() != _onlyKnownType:
                 _parts.Add(value);
