@@ -5,11 +5,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Recipes;
 
 /// <summary>The setup and validation code of an options type, for callers that do not know the type.</summary>
-internal interface IOptionsSetup
+internal interface IOptionsSetup : IReplacedService
 {
-    /// <summary>The factory that the application would have without this library, reading the values that the guard has chosen.</summary>
-    object ForStartup { get; }
-
     /// <summary>The validation messages that are constant, and therefore cannot contain a configuration value.</summary>
     IEnumerable<string> FixedMessages { get; }
 
@@ -30,6 +27,7 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
 {
     public object Inner { get; protected init; } = new OptionsFactory<TOptions>(guards.Internals.WithStandardFactories(setups), postConfigures, validations);
 
+    /// <summary>The factory that the application would have without this library, reading the values that the guard has chosen.</summary>
     public virtual object ForStartup =>
         Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([new AllSteps(guards, setups, postConfigures)], [], validations) : Inner;
 
@@ -37,7 +35,7 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
 
     public bool HasAsyncValidators => validations.Any(DotNetInternals.IsAsyncValidator);
 
-    protected bool HasOwnIOptions => guards.Internals.CachedValueOf(typeof(TOptions)) is null;
+    protected bool HasOwnIOptions => guards.Internals.HasOwnIOptions<TOptions>();
 
     protected int AsyncValidatorCount => validations.Count(DotNetInternals.IsAsyncValidator);
 
@@ -76,12 +74,10 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
             OptionsGuard guard = guards.Of(typeof(TOptions), name ?? Options.DefaultName);
             using var scope = new SnapshotScope(guard.EarlierValuesInUse) { Reads = new() };
             new Filler(options, first, last).Create(name!);
-            if (!guard.IsLive)
-                return;
 
-            // .NET 11 goes on to fill the monitor's cache and IOptions, if they are empty.
-            LiveOptions.RecordOrigin(options, guard, new(scope.Pinned, scope.Reads, Options: null, Error: null));
-            Array.Find(guards.Frozen, frozen => frozen.Guard == guard)?.BeforeStartupFills();
+            // .NET 11 goes on to fill the monitor's cache, if it is empty.
+            if (guard.IsLive)
+                LiveOptions.RecordOrigin(options, guard, new(scope.Pinned, scope.Reads, Options: null, Error: null));
         }
     }
 

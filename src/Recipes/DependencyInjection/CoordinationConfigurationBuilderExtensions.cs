@@ -72,7 +72,7 @@ public static class CoordinationConfigurationBuilderExtensions
 
     /// <summary>
     /// Binds options to a configuration section and validates their data annotations. You can then inject
-    /// <see cref="IOptionsMonitor{TOptions}"/> and <see cref="IObservable{T}"/>.
+    /// <see cref="IOptions{TOptions}"/>, whose value is always the current one, <see cref="IOptionsMonitor{TOptions}"/> and <see cref="IObservable{T}"/>.
     /// </summary>
     /// <remarks>
     /// If a change fails binding or any registered options validation, the last valid object stays in use, the reason is logged, the health
@@ -162,6 +162,8 @@ public static class CoordinationConfigurationBuilderExtensions
         IServiceCollection services = builder.Services;
         HostConfiguration.AddTo(services);
         LiveOptionsFactory<TOptions>.AddTo(services);
+        if (name.Length == 0)
+            CurrentOptions<TOptions>.AddTo(services);
         if (!services.Any(service => service.ImplementationInstance is LiveOptionsBinding live && live.Type == typeof(TOptions) && live.Name == name))
         {
             services.AddSingleton<IOptionsChangeTokenSource<TOptions>>(

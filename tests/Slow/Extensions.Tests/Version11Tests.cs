@@ -27,6 +27,21 @@ public sealed class Version11Tests : HostFixture
             Assert.Equal(25, host.Services.GetRequiredService<IOptions<Mail>>().Value.Port);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Asynchronous_validator_of_live_options_decides_whether_the_host_starts(bool isValid)
+    {
+        await WriteAsync("/config/Mail/Port", "465");
+        using IHost host = BuildHost(builder => builder.AddLiveOptions<Mail>("Mail").Services.AddSingleton<IValidateOptions<Mail>>(new ServerCheck(isValid)));
+
+        Exception? error = await Record.ExceptionAsync(() => host.StartAsync());
+
+        Assert.Equal(isValid ? null : "The server is down.", error?.Message);
+        await WriteAsync("/config/Mail/Port", "587");
+        Assert.Equal((RolloutState.Applied, 587), ((await SettledAsync()).State, host.Services.GetRequiredService<IOptions<Mail>>().Value.Port));
+    }
+
     [Fact]
     public async Task Ignored_property_is_neither_bound_nor_checked()
     {
@@ -56,6 +71,14 @@ public sealed class Version11Tests : HostFixture
 
     private async Task<ConfigurationInstance> SettledAsync() =>
         Assert.Single(await (await ConfigurationRollout.BeginAsync(Writer, "/config")).WaitAsync(Hang.Limit));
+
+    private sealed class ServerCheck(bool isUp) : IAsyncValidateOptions<Mail>
+    {
+        public ValidateOptionsResult Validate(string? name, Mail options) => ValidateOptionsResult.Success;
+
+        public Task<ValidateOptionsResult> ValidateAsync(string? name, Mail options, CancellationToken cancellationToken = default) =>
+            Task.FromResult(isUp ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail("The server is down."));
+    }
 
     public sealed class Mail
     {

@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -13,7 +12,6 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
 {
     public const string ConversionStart = "Failed to convert configuration value";
     private const string StartupOptions = "Microsoft.Extensions.Options.StartupValidatorOptions";
-    private const string StandardOptions = "Microsoft.Extensions.Options.UnnamedOptionsManager`1";
 
     public static bool IsLogging(Type options) => options.Namespace?.StartsWith("Microsoft.Extensions.Logging", StringComparison.Ordinal) == true;
 
@@ -87,36 +85,11 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
             : setups;
     }
 
-    /// <summary>
-    /// Returns a function that gets the object that <c>IOptions</c> has cached, without creating one. The result is null if the application
-    /// has its own <c>IOptions</c>. It reads a field, because registering a wrapper would hide the application's own implementation.
-    /// </summary>
-    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, StandardOptions, "Microsoft.Extensions.Options")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their generic code.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "Options that the application uses keep their constructor.")]
-    public Func<object?>? CachedValueOf(Type options)
-    {
-        try
-        {
-            Type closed = typeof(IOptions<>).MakeGenericType(options);
-            Type? standard = (Last(closed) ?? Last(typeof(IOptions<>)))?.ImplementationType;
-            object? manager = standard?.FullName == StandardOptions ? services.GetService(closed) : null;
-            if (manager is null || manager.GetType().Name != standard!.Name)
-                return null;
+    public bool HasOwnIOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>()
+        where TOptions : class => services.GetService<IOptions<TOptions>>() is not CurrentOptions<TOptions>;
 
-            FieldInfo? cached = manager.GetType().GetField("_value", BindingFlags.NonPublic | BindingFlags.Instance);
-            return () => cached?.GetValue(manager);
-        }
-        catch (Exception)
-        {
-            // Another container can have its own IOptions, which may work only in a request.
-            return null;
-        }
-
-        ServiceDescriptor? Last(Type type) => registered.LastOrDefault(service => service.ServiceType == type && !service.IsKeyedService);
-    }
-
-    public object? GetService(Type serviceType) => services.GetService(serviceType) is var service && service is IOptionsSetup setup ? setup.ForStartup : service;
+    public object? GetService(Type serviceType) =>
+        services.GetService(serviceType) is var service && service is IReplacedService replaced ? replaced.ForStartup : service;
 
     /// <summary>Version 10 captures the options builder, and version 11 its name. Native AOT may show neither.</summary>
     private static string NameIn(Delegate step) => CapturedBy(step).OfType<Delegate>().SelectMany(CapturedBy)

@@ -36,8 +36,6 @@ internal sealed class OptionsGuards(IServiceCollection registered, IServiceProvi
 
     public ICollection<OptionsGuard> All => _guards.Values;
 
-    public FrozenOptions[] Frozen { get; set; } = [];
-
     public bool HasStarted { get; private set; }
 
     /// <summary>The options of <c>ValidateOnStart</c> that have yet to pass with the current values.</summary>

@@ -64,7 +64,6 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
             .. SourceConflicts.Find(provider, stored, guards.Configuration!).Concat(ofBinding)
                 .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
                 .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase),
-            .. guards.Frozen.SelectMany(options => options.Warnings(provider, guards.Configuration!)),
         ];
     }
 }

@@ -141,7 +141,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         // Creating the loggers checks the log levels.
         loggers.Attach();
         _ = services.GetRequiredService<HostDisposal>();
-        _guards.Frozen = [.. FrozenOptions.Of(Live, _guards.Internals)];
         _guards.Changed = RequestReview;
         if (_configuration is not null)
             _changes = ChangeToken.OnChange(_configuration.GetReloadToken, () => RequestReview(notify: false));

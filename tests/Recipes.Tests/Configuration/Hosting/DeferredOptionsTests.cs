@@ -84,7 +84,7 @@ public sealed class DeferredOptionsTests : HostFixture
     }
 
     [Fact]
-    public async Task IOptions_warns_about_a_change_that_reaches_only_a_lazy_value()
+    public async Task IOptions_has_a_change_that_reaches_only_a_lazy_value()
     {
         await WriteAsync("/config/Address", "old");
         using IHost host = BuildHost(static builder => builder.AddLiveOptions<Api>("Api").Services.AddOptions<Api>().Configure<IConfiguration>(Connect));
@@ -94,7 +94,7 @@ public sealed class DeferredOptionsTests : HostFixture
         await WriteAsync("/config/Address", "new");
 
         ConfigurationInstance instance = Assert.Single(await (await ConfigurationRollout.BeginAsync(Writer, "/config")).WaitAsync(Hang.Limit));
-        Assert.Equal("Address", Assert.Single(instance.Warnings).Key);
+        Assert.Equal((RolloutState.Applied, "new"), (instance.State, host.Services.GetRequiredService<IOptions<Api>>().Value.Connection!.Value));
     }
 
     private static void Connect(Api api, IConfiguration root)
