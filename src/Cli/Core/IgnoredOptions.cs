@@ -17,7 +17,7 @@ internal static class IgnoredOptions
         ("cert issue", "--identity", ["--authority"]),
         ("cert issue", "--host", ["--keep-access", "--skip-unreachable"]),
         ("cert revoke", "--again", ["--previous", "--grace", "--force"]),
-        ("config import", "--dry-run", ["--wait", "--rollback-if-rejected"]),
+        ("config import", "--dry-run", ["--wait", "--rollback-if-rejected", "--keep-if-rejected"]),
     ];
 
     public static void Check(Invocation call)

@@ -3,6 +3,7 @@ using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Coordination.Recipes.Doctor;
 
 namespace Coordination.Cli.Settings;
 
@@ -18,24 +19,32 @@ internal abstract class ConfigWriteCommand : ConfigCommand
 
     private readonly Option<bool> _rollback = new("--rollback-if-rejected")
     {
-        Description = "With --wait, undo the change if an instance rejects it.",
+        Description = "With --wait, undo the change after any rejection, and not only for an invalid value.",
+        Arity = ArgumentArity.Zero,
+    };
+
+    private readonly Option<bool> _keep = new("--keep-if-rejected")
+    {
+        Description = "Keep a value that the running code rejects. Without --wait, a rejection is then only a warning.",
         Arity = ArgumentArity.Zero,
     };
 
     private readonly Option<bool> _noWait = new("--no-wait")
     {
-        Description = "Do not wait for the running instances. By default, the command waits up to 3s and only warns.",
+        Description = "Do not wait for the running instances, and undo nothing. By default, the command waits up to 3s.",
         Arity = ArgumentArity.Zero,
     };
 
     protected ConfigWriteCommand(string name, string description, params string[] examples)
         : base(name, description, examples)
     {
-        AddAll(_message, _wait, _noWait, _rollback);
+        AddAll(_message, _wait, _noWait, _rollback, _keep);
         Validators.Add(result =>
         {
             if (result.GetResult(_rollback) is { Implicit: false } && result.GetResult(_wait) is null)
                 result.AddError("--rollback-if-rejected needs --wait, such as --wait 10s.");
+            if (result.GetResult(_rollback) is { Implicit: false } && result.GetResult(_keep) is { Implicit: false })
+                result.AddError("--keep-if-rejected cannot be combined with --rollback-if-rejected.");
             if (result.GetResult(_noWait) is { Implicit: false } && result.GetResult(_wait) is not null)
                 result.AddError("--no-wait cannot be combined with --wait.");
             if (result.GetResult(_message)?.Tokens is [{ Value.Length: > ConfigurationWriter.MaxMessageLength }])
@@ -120,7 +129,8 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         store.Warn(commit.Plan.Before.Warnings);
         await store.DescribeAsync(commit, "Changed", cancellationToken);
 
-        var review = new RolloutReview(call, store, commit, call.Get(_wait), call.Get(_rollback));
+        UndoRule rule = call.Get(_rollback) ? UndoRule.Rejected : call.Get(_keep) ? UndoRule.None : UndoRule.Invalid;
+        var review = new RolloutReview(call, store, commit, call.Get(_wait), rule);
         if (rollout is null || (rollout.InstanceCount == 0 && call.Get(_wait) is null))
             return review.ReportSilence(silence);
         return call.Get(_noWait) ? ExitCodes.Success : await review.RunAsync(rollout, cancellationToken);

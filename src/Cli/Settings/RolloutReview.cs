@@ -1,55 +1,41 @@
-using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Recipes.Doctor;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Reports what the running instances did with a stored change, and undoes a rejected one on request.</summary>
-/// <param name="wait">The value of <c>--wait</c>. Without it, the wait is brief and a stored change counts as a success.</param>
-internal sealed class RolloutReview(Invocation call, SettingStore store, ConfigurationCommit commit, TimeSpan? wait, bool undoIfRejected)
+/// <summary>Reports what the running instances did with a stored change, and chooses the exit code.</summary>
+/// <param name="wait">The value of <c>--wait</c>. Without it, the wait is brief and only a rejection of this change fails the command.</param>
+internal sealed class RolloutReview(Invocation call, SettingStore store, ConfigurationCommit commit, TimeSpan? wait, UndoRule rule)
 {
-    private static readonly TimeSpan BriefWait = TimeSpan.FromSeconds(3);
-
     public async Task<int> RunAsync(ConfigurationRollout rollout, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ConfigurationInstance> instances;
-        try
-        {
-            using ProgressLine progress = call.Output.Progress("Waiting for the instances");
-
-            // A .NET timer cannot wait for more than 49 days, so treat a very long timeout as infinite.
-            instances = await rollout.WaitAsync(wait?.Days > 40 ? Timeout.InfiniteTimeSpan : wait ?? BriefWait, cancellationToken);
-        }
-        catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)
-        {
-            return Report(ExitCodes.Timeout, $"The configuration is stored, but its rollout is unknown. {e.Message}");
-        }
-
-        if (instances.Count == 0)
+        ChangeReview review = await WaitAsync(rollout, cancellationToken);
+        (RootStatus status, RejectionOrigin origin) = (review.Status, review.Origin);
+        if (status.Problem is { } problem)
+            return Report(ExitCodes.Timeout, $"The configuration is stored, but its rollout is unknown. {problem}");
+        if (status.Instances.Count == 0)
             return ReportSilence(RolloutText.NoInstances(store.Writer.Root.Value));
 
-        RootStatus status = new RootStatus(store.Writer.Root, instances).After(commit);
-        var origin = new RejectionOrigin(commit, status.Instances);
-        foreach (ConfigurationInstance instance in instances)
+        foreach (ConfigurationInstance instance in status.Instances)
         {
             if (instance.State == RolloutState.Unknown || (instance.State == RolloutState.Rejected && origin.IsThisChange))
                 call.Output.Note(RolloutText.Describe(instance));
         }
 
-        store.Warn(RolloutText.WarningsOf(instances));
+        store.Warn(RolloutText.WarningsOf(status.Instances));
         RolloutText.NoteUncheckedKeys(call, status);
         if (!origin.IsThisChange)
-            return await HandleOlderRejectionAsync(origin, cancellationToken);
+            return await HandleOlderRejectionAsync(review, cancellationToken);
 
         string summary = RolloutText.Summarize(origin.ForThisChange());
         if (status.Count(RolloutState.Rejected) > 0)
         {
             foreach (string older in origin.DescribeRejectionsBefore(RolloutText.LabelOf))
                 call.Output.Note(older);
-            return await HandleRejectionAsync(summary, status, cancellationToken);
+            return await HandleRejectionAsync(summary, review, cancellationToken);
         }
 
-        if (instances.Any(static instance => instance.State == RolloutState.Unknown))
+        if (status.Count(RolloutState.Unknown) > 0)
             return Report(ExitCodes.Timeout, $"{summary} The configuration is stored. Check it later with 'config status'.");
 
         call.Output.Note(summary);
@@ -65,51 +51,66 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         return ExitCodes.Success;
     }
 
-    private async Task<int> HandleOlderRejectionAsync(RejectionOrigin origin, CancellationToken cancellationToken)
-    {
-        string owners = origin.HeldBack is [_, ..] options ? $" of {options}" : "";
-        string rejections = string.Join('\n', origin.DescribeOlderRejections(RolloutText.LabelOf))
-            + $"\nTo find the invalid keys{owners}, use 'config history' on each root that the application reads. {RolloutText.StartRisk}";
-        if (undoIfRejected && commit.Changes.Count > 0)
-        {
-            await UndoAsync(rejections, cancellationToken);
-            call.Output.Note("This change was rolled back, because --rollback-if-rejected also applies to an older rejection.");
-        }
-        else
-        {
-            call.Output.Note(origin.DescribeChange());
-        }
-
-        return Report(ExitCodes.CheckFailed, rejections);
-    }
-
-    private async Task<int> HandleRejectionAsync(string summary, RootStatus status, CancellationToken cancellationToken)
-    {
-        if (commit.Revision > 1 && !status.Instances.Any(static instance => instance is { State: RolloutState.Rejected, LastGoodZxid: not null }))
-            call.Output.Note("No instance knows the last good revision. If an earlier change was rejected too, choose one from 'config history'.");
-
-        string consequence = $"{status.DescribeEffect()} {RolloutText.StartRisk}";
-        if (!undoIfRejected && !await OfferUndoAsync(consequence, cancellationToken))
-        {
-            string remedy = await new UndoAdvice(call, store).ForRevisionAsync(commit.Revision, cancellationToken);
-            return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {consequence} {remedy}");
-        }
-
-        await UndoAsync(summary, cancellationToken);
-        throw new CliException(ExitCodes.CheckFailed, $"{summary} The change was rolled back.");
-    }
-
-    private async Task UndoAsync(string summary, CancellationToken cancellationToken)
+    private async Task<ChangeReview> WaitAsync(ConfigurationRollout rollout, CancellationToken cancellationToken)
     {
         try
         {
-            ConfigurationCommit undo = await store.Writer.UndoAsync(commit, "Undo a change that an instance rejected", cancellationToken);
-            await store.DescribeAsync(undo, "Restored", cancellationToken);
+            using ProgressLine progress = call.Output.Progress("Waiting for the instances");
+
+            // A .NET timer cannot wait for more than 49 days, so treat a very long timeout as infinite.
+            TimeSpan timeout = wait?.Days > 40 ? Timeout.InfiniteTimeSpan : wait ?? ChangeReview.BriefWait;
+            return await ChangeReview.RunAsync(store.Writer, rollout, commit, timeout, rule, cancellationToken);
         }
-        catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested && commit.Changes.Count > 0)
         {
-            throw new CliException(CliException.CodeOf(e), $"{summary} The change is stored, and its rollback failed. {e.Message}", e);
+            call.Output.Warning("The change is stored, and may be invalid. Check it with 'config status'.");
+            throw;
         }
+    }
+
+    private async Task<int> HandleOlderRejectionAsync(ChangeReview review, CancellationToken cancellationToken)
+    {
+        RejectionOrigin origin = review.Origin;
+        string owners = origin.HeldBack is [_, ..] options ? $" of {options}" : "";
+        string rejections = string.Join('\n', origin.DescribeOlderRejections(RolloutText.LabelOf))
+            + $"\nTo find the invalid keys{owners}, use 'config history' on each root that the application reads. {RolloutText.StartRisk}";
+        call.Output.Note(await ReportUndoAsync(rejections, review, cancellationToken)
+            ? "This change was undone, because --rollback-if-rejected also applies to an older rejection."
+            : origin.DescribeChange());
+        return Report(ExitCodes.CheckFailed, rejections, origin.HasFailed);
+    }
+
+    private async Task<int> HandleRejectionAsync(string summary, ChangeReview review, CancellationToken cancellationToken)
+    {
+        RootStatus status = review.Status;
+        if (commit.Revision > 1 && !review.Origin.IsInvalid
+            && !status.Instances.Any(static instance => instance is { State: RolloutState.Rejected, LastGoodZxid: not null }))
+        {
+            call.Output.Note("No instance knows the last good revision. If an earlier change was rejected too, choose one from 'config history'.");
+        }
+
+        string consequence = $"{status.DescribeEffect()} {RolloutText.StartRisk}";
+        bool isAutomatic = review is not { Undo: null, UndoError: null };
+        if (!isAutomatic && rule == UndoRule.Invalid && await OfferUndoAsync(consequence, cancellationToken))
+            await review.UndoAsync();
+        if (await ReportUndoAsync(summary, review, cancellationToken))
+        {
+            string hint = isAutomatic && rule == UndoRule.Invalid ? " To store a value before the code that accepts it, pass --keep-if-rejected." : "";
+            throw new CliException(ExitCodes.CheckFailed, $"{summary} The change was undone.{hint}");
+        }
+
+        string remedy = await new UndoAdvice(call, store).ForRevisionAsync(commit.Revision, cancellationToken);
+        return Report(ExitCodes.CheckFailed, $"{summary} The change is stored. {consequence} {remedy}", review.Origin.HasFailed);
+    }
+
+    /// <returns>Whether the change was undone.</returns>
+    private async Task<bool> ReportUndoAsync(string summary, ChangeReview review, CancellationToken cancellationToken)
+    {
+        if (review.UndoError is { } error)
+            throw new CliException(CliException.CodeOf(error), $"{summary} {review.UndoProblem}", error);
+        if (review.Undo is { } undo)
+            await store.DescribeAsync(undo, "Restored", cancellationToken);
+        return review.Undo is not null;
     }
 
     private async Task<bool> OfferUndoAsync(string consequence, CancellationToken cancellationToken)
@@ -123,10 +124,10 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         return answer?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 
-    private int Report(int exitCodeWithWait, string problem)
+    private int Report(int exitCode, string problem, bool hasFailed = false)
     {
-        if (wait is not null)
-            throw new CliException(exitCodeWithWait, problem);
+        if (wait is not null || (hasFailed && rule != UndoRule.None))
+            throw new CliException(exitCode, problem);
 
         call.Output.Warning(problem);
         return ExitCodes.Success;

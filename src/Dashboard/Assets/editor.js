@@ -22,7 +22,7 @@ export function openDialog(title, path, ...content) {
 /** Closes the dialog of a write. A rejection or a warning stays on the screen until the viewer closes it. */
 export function finish(dialog, message, { root, revision, rollout, warning }) {
     dialog.close();
-    toast(rollout ? `${message} ${outcome(rollout)}` : message);
+    toast(rollout ? `${rollout.undone ? 'The change was undone.' : message} ${outcome(rollout)}` : message);
     dispatchEvent(new Event('written'));
     if (!warning && !(rollout && needsAttention(rollout))) return;
     const close = () => report.close();

@@ -9,11 +9,6 @@ namespace Coordination.Dashboard;
 /// <summary>The application configuration (a subtree of znodes) that a dashboard page shows or edits.</summary>
 internal sealed class ConfigurationTarget(ICoordinationClient client, CoordinationConfigurationSource source, string user)
 {
-    /// <summary>
-    /// How long a save waits for application instances to confirm it. Later confirmations appear on the configuration page.
-    /// </summary>
-    private static readonly TimeSpan RolloutWait = TimeSpan.FromSeconds(3);
-
     public ConfigurationWriter Writer { get; } = new(client, source) { Author = user };
 
     /// <summary>Finds the configuration that contains a znode, or returns null if there is no known configuration root for it.</summary>
@@ -29,7 +24,7 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
     public static async Task<ConfigurationTarget> OfPageAsync(ICoordinationClient client, ZnodePath page, string user, CancellationToken cancellationToken) =>
         await FindAsync(client, page, user, cancellationToken) ?? await AtAsync(client, page, user, cancellationToken);
 
-    /// <summary>Commits a plan and reports whether the running application instances applied it.</summary>
+    /// <summary>Commits a plan, reports whether the running application instances applied it, and undoes it if they find it invalid.</summary>
     public async Task<JsonObject> CommitAsync(ConfigurationPlan plan, string? message, Action committed, CancellationToken cancellationToken)
     {
         ConfigurationRollout? rollout = null;
@@ -45,8 +40,20 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
 
         ConfigurationCommit commit = await Writer.CommitAsync(plan, message, cancellationToken);
         committed();
-        if (rollout is not null)
-            status = await RootStatus.ReadAsync(source.Root, () => rollout.WaitAsync(RolloutWait, cancellationToken));
-        return new() { ["root"] = Writer.Root.Value, ["revision"] = commit.Revision, ["warning"] = commit.Warning, ["rollout"] = status.ToJson(commit) };
+
+        // The review continues if the viewer closes the page, so that an invalid value does not stay.
+        ChangeReview? review = rollout is null
+            ? null
+            : await ChangeReview.RunAsync(Writer, rollout, commit, ChangeReview.BriefWait, UndoRule.Invalid, CancellationToken.None);
+        JsonObject outcome = (review?.Status ?? status).ToJson(commit);
+        outcome["undone"] = review?.Undo is not null;
+        outcome["undoProblem"] = review?.UndoProblem;
+        return new()
+        {
+            ["root"] = Writer.Root.Value,
+            ["revision"] = review?.Undo is null ? commit.Revision : null,
+            ["warning"] = (review?.Undo ?? commit).Warning,
+            ["rollout"] = outcome,
+        };
     }
 }

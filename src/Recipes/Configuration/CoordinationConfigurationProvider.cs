@@ -309,7 +309,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private void RecordRejected(Exception failure, bool byValidate)
     {
         Log.Failed(failure);
-        _progress.Reject(byValidate ? ConfigurationRejection.OfValidate(failure.InnerException!) : ConfigurationRejection.OfLoad(failure));
+        RejectionCause? cause = byValidate ? new("", ChangedKeys(), failure.InnerException is not (TimeoutException or OperationCanceledException)) : null;
+        _progress.Reject(byValidate ? ConfigurationRejection.OfValidate(failure.InnerException!) : ConfigurationRejection.OfLoad(failure), cause: cause);
     }
 
     private void RecordAccepted(string[] changed)
@@ -385,8 +386,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         // Writing a report would create the missing chroot, and the source would then read it as an empty configuration.
         string? rejection = verdict?.RejectionOf(this)?.Reason ?? (hasListenerFailed ? $"A change listener threw. {ConfigurationRejection.SeeLog}" : null);
         InstanceReport? report = _root.IsRoot && !_keys.HasRoot ? null : _progress.ToReport(rejection, heldBack, isConfirmed: !mayUseFile);
-        if (report is { Rejection: null } && verdict is not null)
-            report = report with { RejectedElsewhere = verdict.HeldBack };
+        if (report is not null && verdict is not null)
+            report = verdict.Complete(report, this);
         long? lastGood = report?.Rejection is null ? null : History.LastGoodZxid(verdict?.Rejections ?? []);
         string[] notChecked = History.NotChecked;
         string[] read = History.Checked;

@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reactive;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Recipes;
@@ -10,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Microsoft.Extensions.Options;
 
 /// <summary>Provides extension methods that expose options as an observable sequence.</summary>
-public static class CoordinationOptionsMonitorExtensions
+public static partial class CoordinationOptionsMonitorExtensions
 {
     // The trimmer must keep the constructor, which creates the options, and the properties, which the comparison reads.
     private const DynamicallyAccessedMemberTypes Members =
@@ -21,8 +23,8 @@ public static class CoordinationOptionsMonitorExtensions
     /// differs from the previous one.
     /// </summary>
     /// <remarks>
-    /// Changes are compared by value and delivered on the thread pool. A subscription ends when you dispose it or when its subscriber
-    /// throws while handling a change. Other subscribers are not affected. For live options, the rollout status then has a warning.
+    /// Changes are compared by value and delivered on the thread pool. If a subscriber throws, the exception is logged and it receives the next
+    /// value. Behind an operator, Rx ends the subscription instead. For live options, the instance reports that until they get a new subscriber.
     /// </remarks>
     /// <typeparam name="TOptions">The options type.</typeparam>
     /// <param name="monitor">The options monitor to observe.</param>
@@ -33,64 +35,83 @@ public static class CoordinationOptionsMonitorExtensions
     /// only by their own equality, so options that contain classes without value equality are emitted on every reload.
     /// The result of a <see cref="Lazy{T}"/> or a task is not compared. Plain options are emitted whenever setup code assigns a new one.
     /// </param>
-    /// <param name="logger">The logger for exceptions thrown by subscribers, or <see langword="null"/> to not log them.</param>
+    /// <param name="logger">The logger for exceptions thrown by subscribers. Live options use the host's by default, and others none.</param>
     /// <returns>The sequence of option values. A new value that fails validation is skipped.</returns>
     public static IObservable<TOptions> Observe<[DynamicallyAccessedMembers(Members)] TOptions>(
         this IOptionsMonitor<TOptions> monitor, string? name = null, IEqualityComparer<TOptions>? comparer = null, ILogger? logger = null)
     {
         ArgumentNullException.ThrowIfNull(monitor);
-        name ??= Options.DefaultName;
-        IObservable<TOptions> values = Observable.Create<TOptions>(
-            observer => Follow(monitor, name, observer, new ShieldedLogger(logger ?? NullLogger.Instance)));
-        if (comparer is not null)
-            return values.DistinctUntilChanged(comparer);
-
-        // The same instance is never a change, even if its state cannot be compared.
-        Type? onlyKnownType = RuntimeFeature.IsDynamicCodeSupported ? null : typeof(TOptions);
-        return values
-            .DistinctUntilChanged(static options => (object?)options, ReferenceEqualityComparer.Instance)
-            .DistinctUntilChanged(options => new OptionsState(options, onlyKnownType), OptionsState.Comparer);
+        return new Changes<TOptions>(monitor, name ?? Options.DefaultName, comparer, logger);
     }
 
-    /// <summary>
-    /// Forwards the monitor's changes on the thread pool. The monitor calls its listeners one after another on the reloading thread, so a
-    /// subscriber that ran there would block the reload.
-    /// </summary>
-    private static CompositeDisposable Follow<[DynamicallyAccessedMembers(Members)] TOptions>(
-        IOptionsMonitor<TOptions> monitor, string name, IObserver<TOptions> observer, ILogger logger)
+    [LoggerMessage(3220, LogLevel.Error, "A subscriber to {Options} threw an exception and may have missed a value. It will receive the next one.")]
+    private static partial void LogSubscriberContinues(ILogger logger, string options, Exception exception);
+
+    /// <summary>Forwards the monitor's changes on the thread pool, because a subscriber on the reloading thread would block the reload.</summary>
+    /// <remarks>It implements the interface itself, because Rx's operators and base classes end the subscription of a subscriber that throws.</remarks>
+    private sealed class Changes<[DynamicallyAccessedMembers(Members)] TOptions>(
+        IOptionsMonitor<TOptions> monitor, string name, IEqualityComparer<TOptions>? comparer, ILogger? logger) : IObservable<TOptions>
     {
-        Lock gate = new();
-        OptionsGuard? guard = null;
-        LatestValue<TOptions> values = new(error =>
+        public IDisposable Subscribe(IObserver<TOptions> observer)
         {
-            logger.SubscriberThrew(error);
-            guard?.OnSubscriberThrew();
-        });
-        IDisposable changes = monitor.OnChange(Publish) ?? Disposable.Empty;
-        try
-        {
-            TOptions present;
-            lock (gate)
-                values.Publish(present = monitor.Get(name));
-            guard = LiveOptions.GuardOf(present);
+            Lock gate = new();
+            OptionsGuard? guard = LiveOptions.GuardOf(monitor.Get(name));
+            ILogger log = new ShieldedLogger(logger ?? guard?.Logger ?? NullLogger.Instance);
+            LatestValue<TOptions> values = new(OnLost);
+            CompositeDisposable subscription = [monitor.OnChange(Publish) ?? Disposable.Empty];
+            try
+            {
+                TOptions present;
+                lock (gate)
+                    values.Publish(present = monitor.Get(name));
+                guard?.OnSubscriber(isLost: false);
 
-            // Deliver the first value directly, so that an exception reaches the caller of Subscribe. The subscription below delivers that
-            // value again, and DistinctUntilChanged in Observe drops the duplicate.
-            observer.OnNext(present);
-            return [changes, values.Subscribe(observer)];
-        }
-        catch
-        {
-            changes.Dispose();
-            throw;
+                // Prepend delivers the first value on this thread, even if a change is already in flight.
+                subscription.Add(Distinct(values.Prepend(present)).Subscribe(Deliver, observer.OnError));
+                return subscription;
+            }
+            catch
+            {
+                subscription.Dispose();
+                throw;
+            }
+
+            void Publish(TOptions value, string? changed)
+            {
+                if (!string.Equals(changed ?? Options.DefaultName, name, StringComparison.Ordinal))
+                    return;
+                lock (gate)
+                    values.Publish(value);
+            }
+
+            void Deliver(TOptions value)
+            {
+                try
+                {
+                    observer.OnNext(value);
+                }
+                catch (Exception e)
+                {
+                    // Rx's other observers are operators, which have ended. A subject that shares the subscription ends it with its last subscriber.
+                    bool isOperator = observer is not AnonymousObserver<TOptions> && observer.GetType().Assembly == typeof(Observable).Assembly;
+                    if (observer is ISubject<TOptions> ? subscription.IsDisposed : isOperator)
+                        OnLost(e);
+                    else
+                        LogSubscriberContinues(log, typeof(TOptions).Name, e);
+                }
+            }
+
+            void OnLost(Exception error)
+            {
+                log.SubscriberThrew(error);
+                guard?.OnSubscriber(isLost: true);
+            }
         }
 
-        void Publish(TOptions value, string? changed)
-        {
-            if (!string.Equals(changed ?? Options.DefaultName, name, StringComparison.Ordinal))
-                return;
-            lock (gate)
-                values.Publish(value);
-        }
+        /// <summary>The same instance is never a change, even if its state cannot be compared.</summary>
+        private IObservable<TOptions> Distinct(IObservable<TOptions> values) => comparer is not null ? values.DistinctUntilChanged(comparer) : values
+            .DistinctUntilChanged(static options => (object?)options, ReferenceEqualityComparer.Instance)
+            .DistinctUntilChanged(
+                static options => new OptionsState(options, RuntimeFeature.IsDynamicCodeSupported ? null : typeof(TOptions)), OptionsState.Comparer);
     }
 }

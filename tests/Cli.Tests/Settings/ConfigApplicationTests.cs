@@ -63,7 +63,7 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     [InlineData("rm Vat")]
     [InlineData("import -")]
     [InlineData("rollback 0")]
-    public async Task A_rejected_change_warns_by_default_with_an_undo_command_that_works(string change)
+    public async Task A_change_that_is_rejected_without_a_cause_fails_with_an_undo_command_that_works(string change)
     {
         await File.WriteAllTextAsync(_tool.Directory.Combine("c.json"), $$"""{"server": "{{_pause.ConnectionString}}"}""");
         await RunAsync("set Vat 19 --app orders");
@@ -71,17 +71,19 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
 
         CommandResult result = await RunRejectedAsync($"{change} --app orders --context c.json");
 
-        result.Expect(ExitCodes.Success, "warning: 0 applied, 1 rejected: Vat is wrong.").Expect(ExitCodes.Success, "can fail to start");
+        result.Expect(ExitCodes.CheckFailed, "error: 0 applied, 1 rejected: Vat is wrong.").Expect(ExitCodes.CheckFailed, "can fail to start");
         string undo = result.Error.Split("run: coordination config ")[1].Trim();
         Assert.EndsWith("--app orders --context c.json", undo, StringComparison.Ordinal);
+        await ReportAsync(rejection: null);
         (await RunAsync(undo)).Expect(ExitCodes.Success);
         Assert.Equal("19", (await RunAsync("get Vat --app orders")).Output);
     }
 
     [Theory]
     [InlineData("y\n", "", ExitCodes.CheckFailed, "19")]
-    [InlineData("\n", "", ExitCodes.Success, "21%")]
-    [InlineData("y\n", " --json", ExitCodes.Success, "21%")]
+    [InlineData("\n", "", ExitCodes.CheckFailed, "21%")]
+    [InlineData("y\n", " --json", ExitCodes.CheckFailed, "21%")]
+    [InlineData("y\n", " --keep-if-rejected", ExitCodes.Success, "21%")]
     [InlineData("y\n", " --no-wait", ExitCodes.Success, "21%")]
     public async Task A_terminal_offers_to_undo_a_rejected_change(string answer, string options, int exitCode, string value)
     {
@@ -120,7 +122,7 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("", ExitCodes.Success, "22%")]
+    [InlineData("", ExitCodes.CheckFailed, "22%")]
     [InlineData(" --wait 10s --rollback-if-rejected", ExitCodes.CheckFailed, "21%")]
     public async Task After_an_earlier_rejection_only_the_rollback_option_undoes_a_change(string options, int exitCode, string value)
     {
@@ -142,7 +144,7 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
 
         CommandResult result = await RunRejectedAsync("set Name shop --app orders");
 
-        Assert.DoesNotContain("run: coordination", result.Expect(ExitCodes.Success, "may have begun before this change").Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("run: coordination", result.Expect(ExitCodes.CheckFailed, "may have begun before this change").Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -150,7 +152,7 @@ public sealed class ConfigApplicationTests : IAsyncLifetime
     {
         await RunAsync("set Fee 4% --app orders");
 
-        (await RunRejectedAsync("set Vat 22% --app orders")).Expect(ExitCodes.Success, "choose one from 'config history'");
+        (await RunRejectedAsync("set Vat 22% --app orders")).Expect(ExitCodes.CheckFailed, "choose one from 'config history'");
     }
 
     /// <summary>Runs a change that a simulated instance rejects. Its last good configuration is that of the previous write of Vat.</summary>

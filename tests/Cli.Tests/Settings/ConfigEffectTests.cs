@@ -15,6 +15,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     private const string Mixed = "has both a value and child keys";
 
     private static readonly string Wait = $"--wait {(int)Hang.Limit.TotalSeconds}s";
+    private static readonly string Keep = $"{Wait} --keep-if-rejected";
 
     private TestTool _tool = null!;
 
@@ -75,7 +76,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
         await SucceedAsync("set Tenants:Max 1");
         using IHost host = Build(static builder => builder.AddLiveOptions<Tenants>("Tenants").AddLiveOptions<Billing>("Billing"));
 
-        CommandResult result = await RunAsync($"set Tenants:Max many {Wait}");
+        CommandResult result = await RunAsync($"set Tenants:Max many {Keep}");
 
         result.Expect(ExitCodes.CheckFailed, "only these options: Tenants. All their other options").Expect(ExitCodes.CheckFailed, "config revert 2 ");
         ExpectEarlierRejection(await RunAsync($"set Billing:Fee 4 {Wait}"), "Tenants");
@@ -90,7 +91,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
         await SucceedAsync("set Tenants:Max 1");
         using IHost host = Build(static builder => builder.AddLiveOptions<Tenants>("Tenants"));
 
-        CommandResult result = await RunAsync($"set Tenants:Max refused {Wait}");
+        CommandResult result = await RunAsync($"set Tenants:Max refused {Keep}");
 
         Assert.DoesNotContain("took the change", result.Expect(ExitCodes.CheckFailed, "config revert 2 ").Error, StringComparison.Ordinal);
     }
@@ -101,7 +102,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
         await SucceedAsync("set Billing:Fee 1", "set Billing:Days 1 --root /runtime");
         using IHost host = Build(static builder => AddRuntime(builder).AddLiveOptions<Billing>("Billing"));
         await SucceedAsync($"set Billing:Fee 2 {Wait}");
-        (await RunAsync($"set Billing:Days many --root /runtime {Wait}")).Expect(ExitCodes.CheckFailed, "config revert 2 --root /runtime");
+        (await RunAsync($"set Billing:Days many --root /runtime {Keep}")).Expect(ExitCodes.CheckFailed, "config revert 2 --root /runtime");
         await Eventually.HoldsAsync(
             async () => (await RunAsync("status")).Error.Contains("1 rejected", StringComparison.Ordinal), static () => "/config is not rejected.");
 
@@ -114,7 +115,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     {
         await SucceedAsync("set Billing:Fee 1", "set Other 1 --root /runtime");
         using IHost host = Build(static builder => AddRuntime(builder).AddLiveOptions<Billing>("Billing").AddLiveOptions<Tenants>("Tenants"));
-        (await RunAsync($"set Billing:Fee much {Wait}")).Expect(ExitCodes.CheckFailed, "config revert 2 ");
+        (await RunAsync($"set Billing:Fee much {Keep}")).Expect(ExitCodes.CheckFailed, "config revert 2 ");
         await SucceedAsync($"set Other 2 --root /runtime {Wait}");
 
         ExpectEarlierRejection(await RunAsync($"set Billing:Days 7 --root /runtime {Wait}"), "Billing");
@@ -125,8 +126,8 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     {
         await SucceedAsync("set Tenants:Max 1");
         using IHost host = Build(static builder => builder.AddLiveOptions<Tenants>("Tenants").AddLiveOptions<Billing>("Billing"));
-        (await RunAsync($"set Tenants:Max many {Wait}")).Expect(ExitCodes.CheckFailed);
-        (await RunAsync($"set Billing:Fee much {Wait}")).Expect(ExitCodes.CheckFailed);
+        (await RunAsync($"set Tenants:Max many {Keep}")).Expect(ExitCodes.CheckFailed);
+        (await RunAsync($"set Billing:Fee much {Keep}")).Expect(ExitCodes.CheckFailed);
 
         ExpectEarlierRejection(await RunAsync($"set Tenants:Max 2 {Wait}"), "Billing");
         ExpectEarlierRejection(await RunAsync($"set Tenants:Max 2 {Wait}"), "Billing");
@@ -134,7 +135,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
         await SucceedAsync($"set Billing:Fee 2 {Wait}");
         await _tool.Client.CreateOrSetAsync("/config/Other", "1");
         await SucceedAsync($"set Other 1 {Wait}");
-        (await RunAsync($"set Billing:Fee much {Wait}")).Expect(ExitCodes.CheckFailed, "config revert 7 ");
+        (await RunAsync($"set Billing:Fee much {Keep}")).Expect(ExitCodes.CheckFailed, "config revert 7 ");
     }
 
     [Fact]

@@ -118,7 +118,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     {
         await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/orders");
         await ReportAsync("billing", ConfigurationLayout.SpringCloud, "/billing", "It is wrong.");
-        await ConfigAsync("set", "Vat", "19", "--application", "billing");
+        await ConfigAsync("set", "Vat", "19", "--application", "billing", "--no-wait");
         string[] set = ["set", "Vat", "21", "--wait", "10s", "--rollback-if-rejected"];
 
         (await RunAsync([.. set, "--application", "orders"])).Expect(ExitCodes.Success, "1 applied, 0 rejected.");
@@ -149,9 +149,9 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
 
         rejected.Expect(
             ExitCodes.CheckFailed, @"config revert 1 --root /config --layout spring --application 'ann'\''s $app' --profile test --profile eu");
-        await ConfigAsync(["set", "Vat", "22", .. source]);
+        await ConfigAsync(["set", "Vat", "22", "--no-wait", .. source]);
 
-        (await RunAsync(["rollback", "0", .. source])).Expect(ExitCodes.Success, "undoes all 2 changes after revision 0");
+        (await RunAsync(["rollback", "0", .. source])).Expect(ExitCodes.CheckFailed, "undoes all 2 changes after revision 0");
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed class OlderRejectionTests : IAsyncLifetime
     [InlineData("Billing:Days many", "Billing:Fee 4", "on 1 of 1 instance it does not reach the options that are held back: Billing.")]
     [InlineData("Billing:Days many", "Billing:Fee much", "does not reach the options")]
     [InlineData("Other refused", "Billing:Fee 4", "may have no effect on 1 of 1 instance.")]
-    [InlineData("Tenants:Max many", "Billing:Fee 4 --rollback-if-rejected", "was rolled back")]
+    [InlineData("Tenants:Max many", "Billing:Fee 4 --rollback-if-rejected", "was undone")]
     public async Task A_change_that_is_not_in_effect_is_never_reported_as_in_effect(string first, string second, string outcome)
     {
         await StartAsync(Both);
@@ -147,8 +147,11 @@ public sealed class OlderRejectionTests : IAsyncLifetime
             static () => "An instance does not report.");
     }
 
-    private Task<CommandResult> RunAsync(string command) =>
-        _tool.RunAsync(["config", .. command.Split(' '), "--wait", $"{(int)Hang.Limit.TotalSeconds}s"]);
+    private Task<CommandResult> RunAsync(string command)
+    {
+        string[] keep = command.Contains("--rollback-if-rejected", StringComparison.Ordinal) ? [] : ["--keep-if-rejected"];
+        return _tool.RunAsync(["config", .. command.Split(' '), .. keep, "--wait", $"{(int)Hang.Limit.TotalSeconds}s"]);
+    }
 
     public sealed class Pricing
     {

@@ -32,6 +32,9 @@ internal sealed class KeyReads
 
     public bool Touch(ConfigurationValues values) => Array.Exists(Roots, values.Has);
 
+    /// <summary>Whether a key was read. The absence of a key is seen by listing a section.</summary>
+    public bool Saw(string key, ConfigurationValues values) => Paths.Contains(key) || (!values.Keys.ContainsKey(key) && AncestorsOf(key).Any(Listed.Contains));
+
     public bool Reach(string path) => Paths.Contains(path) || Roots.SelectMany(AncestorsOf).Contains(path, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the keys and listed children that these reads find in the earlier values, but not in the later ones.</summary>

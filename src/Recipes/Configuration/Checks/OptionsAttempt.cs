@@ -64,5 +64,24 @@ internal sealed record OptionsFailure(OptionsAttempt Attempt, string Reason, boo
     /// <summary>Names the options in a <see cref="ConfigurationVerdict"/>.</summary>
     public string Label { get; init; } = "";
 
+    /// <summary>The last values that worked, or null.</summary>
+    public PinnedValues? Valid { get; init; } = InUse;
+
+    /// <summary>The key that the next read will fail to convert. <see cref="Attempt"/> is then the last success.</summary>
+    public string? Key { get; init; }
+
     public bool AwaitsRefresh => IsInListener && Attempt is { MayBeTransient: true, IsCurrent: true };
+
+    public RejectionCause CauseIn(SnapshotProvider provider)
+    {
+        string[] keys = [.. ChangedIn(provider)];
+        bool isOnlyRoot = keys.Length > 0 && !Attempt.Values.Keys.Any(other => other != provider && ChangedIn(other).Any());
+        return new(InstanceReport.Clean(Label), keys, isOnlyRoot && !Attempt.MayBeTransient);
+    }
+
+    private IEnumerable<string> ChangedIn(SnapshotProvider provider)
+    {
+        (ConfigurationValues? valid, ConfigurationValues failed) = (Valid?.Of(provider), Key is null ? Attempt.Values.Of(provider) : provider.Values);
+        return valid?.KeysThatDiffer(failed).Where(key => Key?.Equals(key, StringComparison.OrdinalIgnoreCase) ?? Attempt.Reads.Saw(key, failed)) ?? [];
+    }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
@@ -19,6 +20,7 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
     private readonly ConcurrentDictionary<string, OptionsFailure> _failed = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _logged = new(StringComparer.Ordinal);
     private volatile PinnedValues? _refreshed;
+    private bool _hasLostSubscriber;
 
     public Type Type { get; } = type;
 
@@ -28,7 +30,9 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
 
     public bool ValidatesOnStart { get; set; }
 
-    public bool HasLostSubscriber { get; private set; }
+    public bool HasLostSubscriber => Volatile.Read(ref _hasLostSubscriber);
+
+    public ILogger Logger => host.Logger;
 
     public ICollection<OptionsAttempt> Successes => _good.Values;
 
@@ -75,8 +79,9 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         {
             if (good is { Invalid.Length: > 0, IsCurrent: true })
                 failures.AddRange(good.Invalid.Select(member => new OptionsFailure(good, ReasonOf(member), IsRejection: false)));
-            else if (!IsLive && FindingsOf(good).FirstOrDefault(static finding => finding.Throws) is { } unconvertible)
-                failures.Add(Log(new(good, unconvertible.Error!, IsRejection: true)));
+            else if (!IsLive)
+                failures.AddRange(FindingsOf(good).Where(static finding => finding.Throws)
+                    .Select(finding => Log(new(good, finding.Error!, IsRejection: true) { Valid = good.Values, Key = finding.Key })));
         }
 
         if (failures.Count == 0)
@@ -114,10 +119,10 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         }
     }
 
-    public void OnSubscriberThrew()
+    public void OnSubscriber(bool isLost)
     {
-        HasLostSubscriber = true;
-        host.Changed(false);
+        if (Interlocked.Exchange(ref _hasLostSubscriber, isLost) != isLost)
+            host.Changed(false);
     }
 
     public bool WorksWith(PinnedValues values) => host.WithSetup(Type, setup => Run(setup, values).Error is null);
@@ -212,7 +217,7 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
         bool hasInvalidValue = !attempt.MayBeTransient && good?.UsesKeyRemovedIn(attempt) == true && Run(setup, good.WithoutKeysRemovedIn(attempt)).Error is null;
         string consequence = hasInvalidValue ? $" A key was removed too, so {Label} cannot use its last valid values." : "";
         if (preventsStart || !attempt.MayBeTransient || retries)
-            Record(new(attempt, ReasonOf(setup, attempt, earlier: null) + consequence, preventsStart || hasInvalidValue));
+            Record(new(attempt, ReasonOf(setup, attempt, earlier: null) + consequence, preventsStart || hasInvalidValue) { Valid = good?.Values });
 
         // A host cannot even report an error without loggers, so they skip the stored keys that they cannot read.
         OptionsAttempt rest = attempt;

@@ -28,15 +28,11 @@ internal sealed class ValueHistory(SnapshotProvider provider)
 
     public void RecordReads(ConfigurationValues values, OptionsAttempt[] successes)
     {
-        string[] read = Array.FindAll(NotChecked, key => ReadersOf(key).Any(run => HasSeen(run, key)));
+        string[] read = Array.FindAll(NotChecked, key => successes.Any(run => HasSeen(run, key)));
         NotChecked = [.. NotChecked.Except(read, StringComparer.OrdinalIgnoreCase)];
         Checked = [.. read.Concat(Checked).Take(InstanceReport.MaxChecked)];
 
-        bool HasSeen(OptionsAttempt run, string key) => !run.Values.Of(provider).Differs(values, key);
-
-        // The removal of a key is seen by listing a section.
-        IEnumerable<OptionsAttempt> ReadersOf(string key) => successes
-            .Where(run => run.Reads.Paths.Contains(key) || (!values.Keys.ContainsKey(key) && KeyReads.AncestorsOf(key).Any(run.Reads.Listed.Contains)));
+        bool HasSeen(OptionsAttempt run, string key) => run.Reads.Saw(key, values) && !run.Values.Of(provider).Differs(values, key);
     }
 
     public IEnumerable<ConfigurationValues> AppliedAfter(long sequence) =>

@@ -19,6 +19,11 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
     public OptionsAttempt[] Successes { get; } =
         [.. guards.All.Where(static guard => guard.Type != typeof(CoordinationOptions)).SelectMany(static guard => guard.Successes)];
 
+    /// <summary>It is no rejection, so it undoes no change and does not hold back the fallback file.</summary>
+    public string? LostSubscriber { get; } = guards.All.FirstOrDefault(static guard => guard.HasLostSubscriber) is { } lost
+        ? $"A subscriber to {lost.Label} threw an exception and receives no more changes. Subscribe again, or restart the instance."
+        : null;
+
     public OptionsFailure[] Rejections => Array.FindAll(Failures, static failure => failure.IsRejection);
 
     public string[] HeldBack => [.. Rejections.Select(static failure => failure.Label).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
@@ -31,6 +36,13 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         failure.Attempt.Reads.Touch(provider.Values)
         || failure.Attempt.Reads.Touch(provider.State.Approved)
         || !guards.Providers().Any(other => failure.Attempt.Reads.Touch(other.Values)));
+
+    public InstanceReport Complete(InstanceReport report, CoordinationConfigurationProvider provider) => report with
+    {
+        RejectedElsewhere = report.Rejection is null ? HeldBack : null,
+        Causes = [.. report.Causes ?? [], .. Rejections.Take(InstanceReport.MaxCauses).Select(failure => failure.CauseIn(provider))],
+        LostSubscriber = LostSubscriber,
+    };
 
     /// <summary>Whether options get another value than the stored one, so that their read of a key did not check it.</summary>
     public bool IsOverridden(ConfigurationValues stored, string key)
@@ -52,12 +64,8 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
             .Where(failure => failure.Attempt.Reads.Last is null || failure.Attempt.Reads.Touch(stored))
             .Select(static failure => new ConfigurationWarning(
                 failure.Attempt.Reads.Roots.FirstOrDefault(""), $"{failure.Reason} No earlier values are in use, so this blocks no other change."));
-        IEnumerable<ConfigurationWarning> ofSubscribers = guards.All.Where(static guard => guard.HasLostSubscriber)
-            .Select(static guard => new ConfigurationWarning("", $"A subscriber to {guard.Type.Name} threw an exception and receives no more changes. "
-                + "Handle exceptions in the subscriber, and restart the instance."));
         return
         [
-            .. ofSubscribers.Distinct(),
             .. ofSetup.Distinct(),
             .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
             .. provider.Lists?.Warnings(stored) ?? [],

@@ -93,6 +93,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             .. Providers.Where(static provider => provider.IsStale)
                 .Select(static provider => $"The latest configuration under {provider.Source.Root} could not be loaded."),
             .. verdict.Rejections.Select(static failure => $"A configuration change was rejected. {failure.Reason}").Distinct(StringComparer.Ordinal),
+            .. verdict.LostSubscriber is { } lost ? [lost] : Array.Empty<string>(),
             .. Providers.Where(provider => provider.IsBlocked || verdict.HasListenerFailed(provider)).Select(static provider =>
                 $"A change listener {(provider.IsBlocked ? "is blocked" : "failed")} on the latest configuration under {provider.Source.Root}."),
         ];

@@ -3,7 +3,7 @@ namespace Coordination.Recipes;
 /// <summary>Specifies whether a running instance applied or rejected the configuration.</summary>
 public enum RolloutState
 {
-    /// <summary>The instance has not confirmed the configuration. It is lagging, disconnected or stopped, or lost its session.</summary>
+    /// <summary>The instance has not confirmed the configuration. It is lagging, disconnected or stopped, or lost its session or a subscriber.</summary>
     Unknown,
 
     /// <summary>The instance uses the configuration.</summary>
@@ -68,18 +68,11 @@ public sealed record ConfigurationInstance
     /// <summary>Gets a value indicating whether the instance already rejected this root, or the same options, when the rollout began.</summary>
     public bool RejectedBefore { get; init; }
 
-    /// <summary>What the instance reported when the rollout began, or null if it had no report.</summary>
-    internal EarlierReport? Earlier { get; init; }
+    /// <summary>What the instance reported when the rollout began, or null if it had no report. Clean its text before you print it.</summary>
+    internal InstanceReport? Earlier { get; init; }
 
     /// <summary>The changed keys from whose current value this instance has created options, even if it rejects others.</summary>
     internal IReadOnlyList<string> Checked { get; init; } = [];
-}
 
-/// <param name="HeldBack">The options that were rejected because of any root.</param>
-internal sealed record EarlierReport(long Zxid, string? Reason, IReadOnlyList<string> HeldBack)
-{
-    public static EarlierReport? Of(InstanceReport? report) => report is null ? null : new(
-        report.Zxids.Values.Max(),
-        report.Rejection is { } reason ? InstanceReport.Clean(reason) : null,
-        InstanceReport.Clean(report.Rejection is null ? report.RejectedElsewhere : report.HeldBack));
+    internal IReadOnlyList<RejectionCause> Causes { get; init; } = [];
 }

@@ -125,7 +125,7 @@ public sealed class ConfigurationRollout
             .Select(instance => instance with
             {
                 RejectedBefore = earlier[instance.Id].Any(report => HadRejected(report, instance)),
-                Earlier = EarlierReport.Of(earlier[instance.Id].FirstOrDefault()),
+                Earlier = earlier[instance.Id].FirstOrDefault(),
             })
             .OrderBy(static instance => instance.Application, StringComparer.Ordinal)
             .ThenBy(static instance => instance.Host, StringComparer.Ordinal)
@@ -238,6 +238,7 @@ public sealed class ConfigurationRollout
             Checked = InstanceReport.CleanChecked(Report?.Checked),
             HeldBack = InstanceReport.Clean(Report?.HeldBack),
             LastGoodZxid = Report?.LastGoodZxid,
+            Causes = InstanceReport.Clean(Report?.Causes),
         };
     }
 }

@@ -24,6 +24,7 @@ internal sealed record InstanceReport(
 {
     public const int MaxListed = 50;
     public const int MaxChecked = 500;
+    public const int MaxCauses = 10;
     private const int MaxCheckedLength = 200;
     private const int MaxTextLength = 500;
 
@@ -39,6 +40,11 @@ internal sealed record InstanceReport(
     public IReadOnlyList<string?>? RejectedElsewhere { get; init; }
 
     public long? LastGoodZxid { get; init; }
+
+    /// <summary>What this root contributes to each rejection. Versions before 0.11.0 report none.</summary>
+    public IReadOnlyList<RejectionCause?>? Causes { get; init; }
+
+    public string? LostSubscriber { get; init; }
 
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
     public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
@@ -57,6 +63,9 @@ internal sealed record InstanceReport(
     }
 
     public static string[] Clean(IEnumerable<string?>? keys) => [.. keys?.OfType<string>().Take(MaxListed).Select(Clean) ?? []];
+
+    public static RejectionCause[] Clean(IEnumerable<RejectionCause?>? causes) => [.. causes?.OfType<RejectionCause>().Take(MaxCauses)
+        .Select(static cause => cause with { Keys = [.. cause.Keys.OfType<string>().Take(MaxChecked).Select(Clean)] }) ?? []];
 
     /// <summary>Limits the checked keys. It omits a key instead of shortening it, because the result could match another key.</summary>
     public static string[] CleanChecked(IEnumerable<string?>? keys) =>
@@ -92,33 +101,32 @@ internal sealed record InstanceReport(
         json.WriteEndObject();
         json.WriteString("rejection", Rejection);
         json.WriteBoolean("readFailed", ReadFailed);
-        json.WriteStartArray("warnings");
-        foreach (ConfigurationWarning warning in Clean(Warnings))
-            JsonSerializer.Serialize(json, warning, InstanceReportJson.Default.ConfigurationWarning);
-        json.WriteEndArray();
-        json.WriteStartArray("notChecked");
-        Array.ForEach(Clean(NotChecked), json.WriteStringValue);
-        json.WriteEndArray();
-        json.WriteStartArray("checked");
-        Array.ForEach(CleanChecked(Checked), json.WriteStringValue);
-        json.WriteEndArray();
-        json.WriteStartArray("heldBack");
-        Array.ForEach(Clean(HeldBack), json.WriteStringValue);
-        json.WriteEndArray();
-        if (RejectedElsewhere is { Count: > 0 })
-        {
-            json.WriteStartArray("rejectedElsewhere");
-            Array.ForEach(Clean(RejectedElsewhere), json.WriteStringValue);
-            json.WriteEndArray();
-        }
-
+        WriteList("warnings", Clean(Warnings), warning => JsonSerializer.Serialize(json, warning, InstanceReportJson.Default.ConfigurationWarning));
+        WriteList("notChecked", Clean(NotChecked), json.WriteStringValue);
+        WriteList("checked", CleanChecked(Checked), json.WriteStringValue);
+        WriteList("heldBack", Clean(HeldBack), json.WriteStringValue);
+        WriteList("rejectedElsewhere", Clean(RejectedElsewhere), json.WriteStringValue);
+        WriteList("causes", Clean(Causes), cause => JsonSerializer.Serialize(json, cause, InstanceReportJson.Default.RejectionCause));
+        json.WriteString("lostSubscriber", LostSubscriber);
         if (LastGoodZxid is { } zxid)
             json.WriteNumber("lastGoodZxid", zxid);
         json.WriteEndObject();
         json.Flush();
         return stream.ToArray();
+
+        void WriteList<T>(string name, T[] items, Action<T> write)
+        {
+            json.WriteStartArray(name);
+            Array.ForEach(items, write);
+            json.WriteEndArray();
+        }
     }
 }
+
+/// <param name="Options">The rejected options, or an empty string for the source's <c>Validate</c> delegate.</param>
+/// <param name="Keys">The keys of this root that the options read, and that have changed since they last worked.</param>
+/// <param name="IsInvalid">Whether a conversion or a validation failed, and no key of another root can be the cause.</param>
+internal sealed record RejectionCause(string Options, IReadOnlyList<string> Keys, bool IsInvalid);
 
 [JsonSerializable(typeof(InstanceReport))]
 [JsonSourceGenerationOptions(

@@ -35,6 +35,8 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
         }
 
         string? rejection = report.Rejection is { } text ? InstanceReport.Clean(text) : null;
+        if (isProcessed && rejection is null && report.LostSubscriber is { } lost)
+            return (RolloutState.Unknown, InstanceReport.Clean(lost), false);
         if (isProcessed)
             return (rejection is null ? RolloutState.Applied : RolloutState.Rejected, rejection, false);
         return (RolloutState.Unknown, "The instance has not confirmed the latest change." + (report.ReadFailed ? $" {rejection}" : ""), true);

@@ -10,6 +10,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     private bool _hasResult;
     private string? _rejection;
     private bool _readFailed;
+    private RejectionCause? _cause;
 
     public long Zxid => _zxids.Values.DefaultIfEmpty().Max();
 
@@ -25,12 +26,13 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
             _zxids[NameOf(subtree)] = isDeleted ? 0 : zxid;
         }
 
-        (_hasResult, _rejection, _readFailed) = (true, null, false);
+        Reject(reason: null);
     }
 
     /// <param name="reason">The reason, which must not contain a configuration value, or null to clear the rejection.</param>
     /// <param name="readFailed">Whether the rejected state could not be read, so that its zxid is unknown.</param>
-    public void Reject(string? reason, bool readFailed = false) => (_hasResult, _rejection, _readFailed) = (true, reason, readFailed);
+    public void Reject(string? reason, bool readFailed = false, RejectionCause? cause = null) =>
+        (_hasResult, _rejection, _readFailed, _cause) = (true, reason, readFailed, cause);
 
     /// <returns>The status report, or null if the source has not reached a server yet.</returns>
     public InstanceReport? ToReport(string? otherRejection, string[] heldBack, bool isConfirmed)
@@ -43,7 +45,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
 
         // The list promises that all other options are current, so it must be complete.
         bool namesAll = _rejection is null && heldBack.Length <= InstanceReport.MaxListed;
-        return _hasResult ? report with { HeldBack = namesAll ? heldBack : [] } : null;
+        return _hasResult ? report with { HeldBack = namesAll ? heldBack : [], Causes = [_cause] } : null;
     }
 
     private string NameOf(ZnodePath subtree) => RolloutPaths.Relative(subtree, root).Value;

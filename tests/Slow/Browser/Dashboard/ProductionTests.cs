@@ -179,9 +179,10 @@ public sealed class ProductionTests(Chromium chromium) : IAsyncDisposable
         await window.Button("Save").ClickAsync();
         await window.ShowsAsync(orders, "dialog[open] .bad");
         await window.ShowsAsync("(rejected): Prices:Vat is not an Int32", "dialog[open] .bad");
+        await window.ShowsAsync("The change was undone.", "dialog[open]");
+        await _production.SucceedAsync("config", "set", "Prices:Vat", "21%", "--app", "orders", "--keep-if-rejected");
         ProcessResult doctor = await _production.RunAsync("doctor", "--strict", "--context", Support);
-        await window.Button("Undo").ClickAsync();
-        await window.ShowsAsync("Undone. 1 applied.", "#toast");
+        await _production.SucceedAsync("config", "set", "Prices:Vat", "19", "--app", "orders");
 
         Assert.Equal(27, doctor.ExitCode);
         Assert.Contains("/apps/orders/config: 1 instance rejected", doctor.Output, StringComparison.Ordinal);

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Dashboard.Tests;
+using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
@@ -26,9 +27,10 @@ public sealed class RolloutTests(Chromium chromium)
         await window.Button("Review changes").ClickAsync();
         await window.Button("Save").ClickAsync();
 
-        await window.ShowsAsync("Saved. 1 applied, 1 rejected, 1 unknown.", "#toast");
+        await window.ShowsAsync("The change was undone. 1 applied, 1 rejected, 1 unknown.", "#toast");
         await window.ShowsAsync("Prices:Vat is not an Int32", "dialog[open] .bad");
         await window.ShowsAsync($"{Environment.MachineName}/{Environment.ProcessId} remote", "dialog[open] .warn");
+        await new ConfigurationWriter(site.Client, "/config").SetAsync("Prices:Vat", "21%");
         await window.ShowsAsync("1 applied1 rejected1 unknown", ".roots");
 
         hosts.Link.Heal();
@@ -59,10 +61,10 @@ public sealed class RolloutTests(Chromium chromium)
 
         await window.Button("Edit Prices:Vat").ClickAsync();
         await SaveAsync(window, "21%");
-        await window.ShowsAsync("may fail to start", "dialog[open]");
+        await window.ShowsAsync("The change was undone.", "dialog[open]");
         await ShopTourTests.SaveAsync(page, "rejected", ColorScheme.Light);
-        await window.Button("Undo").ClickAsync();
-        await window.ShowsAsync("Undone. 3 applied.", "#toast");
+        Assert.Equal(0, await page.Locator("dialog[open] button.primary").CountAsync());
+        await window.Button("Close").ClickAsync();
         Assert.Equal("19", (await site.Client.TryGetAsync("/config/Prices/Vat"))!.ReadText());
 
         await window.Button("Add key").ClickAsync();
@@ -76,6 +78,14 @@ public sealed class RolloutTests(Chromium chromium)
         await window.Button("Close").ClickAsync();
         await window.GoAsync("overview");
         await window.ShowsAsync("may not have their intended effect");
+
+        await window.GoAsync("configuration");
+        await window.Button("Add key").ClickAsync();
+        await page.GetByLabel("Key", new() { Exact = true }).FillAsync("Prices:Vaat");
+        await SaveAsync(window, "21");
+        await window.Button("Undo").ClickAsync();
+        await window.ShowsAsync("Undone. 3 applied", "#toast");
+        Assert.Null(await site.Client.ExistsAsync("/config/Prices/Vaat"));
     }
 
     [Fact]
@@ -87,10 +97,8 @@ public sealed class RolloutTests(Chromium chromium)
         await using var hosts = new ThreeHosts(site.Server.ConnectionString) { AddOptions = static builder => builder.AddLiveOptions<Fees>("Fees") };
         await hosts.StartAsync(site.Client);
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
-        await window.Button("Edit Prices:Vat").ClickAsync();
-        await SaveAsync(window, "21%");
-        await window.ShowsAsync("Rejected change to", "dialog[open]");
-        await window.Button("Close").ClickAsync();
+        await new ConfigurationWriter(site.Client, "/config").SetAsync("Prices:Vat", "21%");
+        await window.ShowsAsync("1 rejected", ".roots");
 
         await window.Button("Edit Fees:Fee").ClickAsync();
         await SaveAsync(window, "2");

@@ -33,15 +33,15 @@ public sealed class ConfigRolloutTests
         foreach (string change in (string[])["set Prices:Vat 20", "set Prices:Vat 20", "rm Prices:Vat", "revert 3", "rollback 1"])
             (await tool.RunAsync(["config", .. change.Split(' '), .. Wait])).Expect(ExitCodes.Success, "3 applied, 0 rejected.");
 
-        (await tool.RunAsync(["config", "set", "Prices:Vat", "7%", "--rollback-if-rejected", .. Wait]))
-            .Expect(ExitCodes.CheckFailed, "2 applied, 1 rejected: Prices:Vat is not an Int32. The change was rolled back.");
+        (await tool.RunAsync(["config", "set", "Prices:Vat", "7%", .. Wait]))
+            .Expect(ExitCodes.CheckFailed, "2 applied, 1 rejected: Prices:Vat is not an Int32. The change was undone.");
         Assert.Equal("19", (await tool.SucceedAsync("config", "get", "Prices:Vat")).Output);
         await tool.SucceedAsync(["config", "set", "Prices:Vat", "19", .. Wait]);
 
         hosts.Link.BlackHole();
         (await tool.RunAsync("config", "set", "Prices:Vat", "20", "--wait", "1s", "--rollback-if-rejected"))
             .Expect(ExitCodes.Timeout, "unknown. The configuration is stored.");
-        CommandResult set = (await tool.RunAsync("config", "set", "Prices:Vat", "21%", "--wait", "5s"))
+        CommandResult set = (await tool.RunAsync("config", "set", "Prices:Vat", "21%", "--wait", "5s", "--keep-if-rejected"))
             .Expect(ExitCodes.CheckFailed, "1 applied, 1 rejected, 1 unknown: Prices:Vat is not an Int32.");
         CommandResult status = (await tool.RunAsync("config", "status", "--json")).Expect(ExitCodes.CheckFailed);
 
