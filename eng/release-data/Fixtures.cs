@@ -56,6 +56,7 @@ internal sealed class Fixtures(string output)
         (IDisposable Working, IDisposable Failing) group = await StandbyContent.WriteAsync(client, server.ConnectionString);
         using IDisposable working = group.Working, failing = group.Failing;
         using IDisposable rejecting = await RejectionContent.WriteAsync(client, server.ConnectionString);
+        using IDisposable deadlocked = await DeadlockContent.WriteAsync(client, server.ConnectionString);
         await Content.WriteKeptAclsAsync(client, server.ConnectionString);
         await OrleansRows.WriteAsync(client);
         await WriteProtectedTextAsync(server.ConnectionString);
