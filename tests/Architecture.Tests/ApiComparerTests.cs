@@ -127,7 +127,7 @@ public sealed class ApiComparerTests
     {
         IAssemblySymbol before = Compile(changes.Select(static change => change.Before));
         IAssemblySymbol after = Compile(changes.Select(static change => change.After));
-        return ApiComparer.Breaks(ApiListing.Of(before), after).ToLookup(
+        return ApiComparer.Breaks(ApiListing.Of(before), after, upgradeSteps: new("")).ToLookup(
             static found => int.Parse(found[1..4]), static found => found.Replace(found[..5], "", StringComparison.Ordinal));
 
         static IAssemblySymbol Compile(IEnumerable<string> sources) =>

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Coordination.Testing;
 
 namespace Coordination.Architecture.Tests;
 
@@ -22,13 +23,13 @@ public sealed partial class DocumentationTests
         Rule.HasNoViolations(broken);
     }
 
-    /// <summary>Released packages and messages link to these pages, so a moved page must leave a redirect at its old path.</summary>
+    /// <summary>The messages, configuration files and chart of the latest release link to these pages.</summary>
     [Fact]
-    public void Every_documentation_link_shipped_in_a_release_still_resolves() => Rule.HasNoViolations(
+    public void A_released_link_still_resolves_or_the_changelog_has_an_upgrade_step() => Rule.HasNoViolations(
         from target in Repository.Text("tests/Architecture.Tests/ReleasedLinks.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries)
         let problem = Problem("README.md", target)
-        where problem is not null
-        select $"{target} {problem}");
+        where problem is not null && !ShownNames.InUpgradeSteps().Contains(target)
+        select $"{target} {problem}. {NameListing.Remedy(target)}");
 
     [Fact]
     public void Messages_and_comments_refer_only_to_current_doc_pages() => Rule.HasNoViolations(

@@ -2,7 +2,9 @@ using Coordination.Testing;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Compares the code with the frozen listings in tests/Releases. <c>UPDATE_API</c> never changes them.</summary>
+/// <summary>
+/// Compares the code with the listings of what the latest release's user docs show. <c>UPDATE_API</c> never changes them.
+/// </summary>
 public sealed class ReleaseTests
 {
     private const string NamesFile = "names.txt";
@@ -20,33 +22,26 @@ public sealed class ReleaseTests
             Freeze(release);
     }
 
-    public static TheoryData<string> Releases => [.. ReleasedFiles.Versions];
-
-    public static TheoryData<string, string> Packages =>
+    public static TheoryData<string> Packages =>
     [
-        .. from release in ReleasedFiles.Versions
-           from file in Directory.GetFiles(ReleasedFiles.PathOf(release, "api"), "Coordination*.txt")
-           select (release, Path.GetFileNameWithoutExtension(file)),
+        .. from file in Directory.GetFiles(ReleasedFiles.PathOf(ReleasedFiles.Latest, "api"), "Coordination*.txt")
+           select Path.GetFileNameWithoutExtension(file),
     ];
 
     [Theory]
     [MemberData(nameof(Packages))]
-    public void A_package_is_compatible_with_its_released_api(string release, string assembly)
+    public void A_package_keeps_its_documented_api_or_the_changelog_has_an_upgrade_step(string assembly) =>
+        Rule.HasNoViolations(ApiComparer.Breaks(Released(assembly + ".txt"), ApiDump.Load(assembly), ShownNames.InUpgradeSteps()));
+
+    [Fact]
+    public void A_documented_name_still_exists_or_the_changelog_has_an_upgrade_step() =>
+        Rule.HasNoViolations(NameListing.Breaks(Released(NamesFile), ReleasedNames.All(Assemblies), ShownNames.InUpgradeSteps()));
+
+    private static string[] Released(string file)
     {
-        string[] released = File.ReadAllLines(ReleasedFiles.PathOf(release, "api", assembly + ".txt"));
-
-        Assert.NotEmpty(released);
-        Rule.HasNoViolations(ApiComparer.Breaks(released, ApiDump.Load(assembly)).Select(found => $"Breaks release {release}: {found}"));
-    }
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public void Released_names_and_exit_codes_still_exist(string release)
-    {
-        string[] released = File.ReadAllLines(ReleasedFiles.PathOf(release, "api", NamesFile));
-
-        Assert.NotEmpty(released);
-        Rule.HasNoViolations(released.Except(ReleasedNames.All(Assemblies)).Select(name => $"Breaks release {release}: {name} is missing"));
+        string[] lines = File.ReadAllLines(ReleasedFiles.PathOf(ReleasedFiles.Latest, "api", file));
+        Assert.NotEmpty(lines);
+        return lines;
     }
 
     /// <summary>Writes the API and name listings for a new release. It never overwrites an existing release's listings.</summary>
@@ -56,14 +51,17 @@ public sealed class ReleaseTests
         if (Directory.Exists(directory))
             return;
 
+        ShownNames docs = ShownNames.InUserDocs();
+        Dictionary<string, string[]> listings = Assemblies.ToDictionary(static name => name, static name => ApiListing.Of(ApiDump.Load(name)).ToArray());
+        DocumentedApi api = new(listings.Values.SelectMany(static listing => listing), docs);
         Directory.CreateDirectory(directory);
-        foreach (string assembly in Assemblies)
+        foreach ((string assembly, string[] listing) in listings)
         {
-            if (ApiListing.Of(ApiDump.Load(assembly)).ToArray() is [_, ..] listing)
-                Write(assembly + ".txt", listing);
+            if (api.PartOf(listing).ToArray() is [_, ..] documented)
+                Write(assembly + ".txt", documented);
         }
 
-        Write(NamesFile, ReleasedNames.All(Assemblies));
+        Write(NamesFile, NameListing.Documented(ReleasedNames.All(Assemblies), docs));
 
         void Write(string file, IEnumerable<string> lines) =>
             File.WriteAllText(Path.Combine(directory, file), string.Join('\n', lines) + "\n");

@@ -50,7 +50,7 @@ internal static partial class ReleasedNames
     private static IEnumerable<string> Constants(string kind, Type type) =>
         from field in type.GetFields()
         where field.IsLiteral
-        select $"{kind} {field.GetRawConstantValue()} {field.Name}";
+        select $"{kind} {field.GetRawConstantValue()}";
 
     /// <summary>
     /// Lists the CLI's environment variables, except those for connection options, whose names derive from the option names.

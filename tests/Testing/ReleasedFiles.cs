@@ -9,7 +9,7 @@ public static class ReleasedFiles
     public static IReadOnlyList<string> Versions =>
         [.. new DirectoryInfo(Root).EnumerateDirectories().Select(static release => release.Name).OrderBy(Version.Parse)];
 
-    /// <summary>The latest release. The gate builds only this one, and the full suite builds all.</summary>
+    /// <summary>The latest release. Only it has listings, and the gate builds only it.</summary>
     public static string Latest => Versions.MaxBy(Version.Parse)!;
 
     /// <summary>

@@ -15,12 +15,13 @@ using Coordination.Testing;
 namespace Coordination.Cli.Tests.Releases;
 
 /// <summary>
-/// Runs every command with <c>--json</c>, and compares the names and types of the fields with those of each release. Each release's list of
-/// fields was recorded with the command lines in this class, so add new command lines instead of changing existing ones.
+/// Runs every command with <c>--json</c>, and compares the names and types of the fields with those that the latest release's user docs
+/// name. Their list was recorded with the command lines in this class, so add new command lines instead of changing existing ones.
 /// </summary>
 public sealed class ReleasedJsonTests : IAsyncDisposable
 {
     private const string Listing = "tool/json-fields.txt";
+    private const string StandardError = "standard error";
 
     /// <summary>
     /// The JSON fields whose values scripts branch on. For these fields the test compares the values as well as the types.
@@ -35,7 +36,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task JSON_output_keeps_the_field_names_and_types_of_earlier_releases()
+    public async Task JSON_output_keeps_its_documented_fields_or_the_changelog_has_an_upgrade_step()
     {
         _tool.Variables["COORDINATION_USER"] = RecordedState.SuperUser;
         _tool.Variables["COORDINATION_PASSWORD"] = RecordedState.SuperPassword;
@@ -53,17 +54,18 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         if (ReleasedFiles.VersionToFreeze is { } version && ReleasedFiles.PathOf(version, Listing) is var file && !File.Exists(file))
         {
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            await File.WriteAllTextAsync(file, string.Join('\n', _fields) + "\n");
+            await File.WriteAllTextAsync(file, string.Join('\n', NameListing.Documented(_fields, ShownNames.InUserDocs())) + "\n");
         }
 
         // A field that was null in a release may have any type in a later version.
         HashSet<string> present = [.. _fields, .. _fields.Select(static field => $"{field[..field.LastIndexOf(' ')]} {JsonValueKind.Null}")];
-        string[] missing =
-        [
-            .. from release in ReleasedFiles.Since("0.1.1")
-               from field in File.ReadAllLines(ReleasedFiles.PathOf(release, Listing)).Except(present)
-               select $"Breaks release {release}: {field} is missing",
-        ];
+
+        // The step for a removed command covers its fields. ReleaseTests checks that step.
+        HashSet<string> sources = [StandardError, .. _covered.Select(Help.FullName)];
+        string[] released = [.. File.ReadLines(ReleasedFiles.PathOf(ReleasedFiles.Latest, Listing))
+            .Where(field => sources.Contains(field.Split(':', '(')[0].TrimEnd()))];
+        Assert.NotEmpty(released);
+        string[] missing = [.. NameListing.Breaks(released, present, ShownNames.InUpgradeSteps())];
         Assert.True(missing.Length == 0, string.Join('\n', missing));
     }
 
@@ -205,7 +207,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         AddDocuments(Help.FullName(command), result.Output);
 
         // Notes, warnings and errors have the same fields for all commands.
-        AddDocuments("standard error", result.Error);
+        AddDocuments(StandardError, result.Error);
     }
 
     private void AddDocuments(string source, string text)
