@@ -18,7 +18,7 @@ internal static class ApiComparer
     }
 
     /// <summary>A removed type stands for its members. Programs do not name a class of extension methods, so those stand for it.</summary>
-    private static IEnumerable<ApiEntry> Representatives(ApiEntry[] type) =>
+    private static ApiEntry[] Representatives(ApiEntry[] type) =>
         type.Any(static entry => entry.Facts.Contains("extension")) ? type[1..] : type[..1];
 
     private static IEnumerable<string> Changes(ApiEntry before, ApiEntry? after)
