@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=${1:-0.9.0}
+version=${1:-0.10.0}
 case $version in
     0.1.0) release=66be34c127882e9ec20668b28ff4a53089ba9995 ;;
     0.1.1) release=77881be7b56441246fa3d1a08cb6593ff9a5107e ;;
@@ -16,7 +16,7 @@ case $version in
     0.6.0) release=e128781b3e660e5df797b729397642be8aa64208 ;;
     0.7.0) release=c2e156d09baf7ee02aa08a2c9246693dfa18048b ;;
     0.8.0) release=a3d28d94487eddb13efb4c9429275d36d350111e ;;
-    0.9.0) release=0df2b326a1687284fe5415bce0abe7a5bf2b6d98 ;;
+    0.10.0) release=2e45191c51b42be5bbe0bdf3b7d35059f8e5db4d ;;
     *) echo "There is no release $version." >&2; exit 2 ;;
 esac
 output=$PWD/artifacts/release/$version

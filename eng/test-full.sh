@@ -74,7 +74,7 @@ prepare_releases() {
         eng/build-release.sh 0.3.0 Cli Caching ProductionApp && eng/build-release.sh 0.4.0 Caching ProductionApp &&
         eng/build-release.sh 0.5.0 Caching ProductionApp && eng/build-release.sh 0.6.0 Cli Caching ProductionApp &&
         eng/build-release.sh 0.7.0 Cli Caching ProductionApp && eng/build-release.sh 0.8.0 Cli Caching ProductionApp &&
-        eng/build-release.sh 0.9.0 Cli Caching ProductionApp
+        eng/build-release.sh 0.10.0 Cli Caching ProductionApp
 }
 
 # install_tool CODE: packs and installs one build of the tool. A separate NuGet cache avoids a stale package of the same version.

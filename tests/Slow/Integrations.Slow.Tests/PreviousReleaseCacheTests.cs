@@ -14,7 +14,8 @@ namespace Coordination.Integrations.Slow.Tests;
 public sealed class PreviousReleaseCacheTests
 {
     private static readonly Dictionary<string, ReleaseContext> Releases =
-        ReleasedFiles.Since("0.2.0").ToDictionary(static version => version, static version => new ReleaseContext(version), StringComparer.Ordinal);
+        ((string[])["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", ReleasedFiles.Latest])
+            .ToDictionary(static version => version, static version => new ReleaseContext(version), StringComparer.Ordinal);
 
     public static MatrixTheoryData<string, string, bool> Changes => new(Releases.Keys, ["key", "tag", "*", "set"], [true, false]);
 

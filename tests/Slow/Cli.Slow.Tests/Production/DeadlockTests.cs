@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Cli.Slow.Tests.Access;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
@@ -30,10 +31,9 @@ public sealed class DeadlockTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_logs_name_the_deadlock_on_Apache_and_the_tool_of_0_9_0_reads_its_waiters()
+    public async Task The_logs_name_the_deadlock_on_Apache_and_the_tool_of_the_latest_release_reads_its_waiters()
     {
-        string released = RepositoryRoot.Combine("artifacts/release/0.9.0/Cli/Coordination.Cli");
-        Assert.True(File.Exists(released), "Run eng/build-release.sh 0.9.0 Cli.");
+        string released = ReleasedTool.PathOf(ReleasedFiles.Latest);
         await using ApacheServer apache = await ApacheServer.StartAsync();
         Directory.CreateDirectory(_production.Directory.Combine("orders"));
         string[] connection = ["--ConnectionStrings:coordination", $"{apache.ConnectionString}/shop"];
