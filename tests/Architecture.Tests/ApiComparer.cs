@@ -11,7 +11,7 @@ internal static class ApiComparer
         // Include inherited members, because moving a member to a base class or removing an override breaks no caller.
         Dictionary<string, ApiEntry> current = ApiEntry.Parse(ApiListing.Of(assembly, withInherited: true)).ToDictionary(static entry => entry.Name);
         return from type in ApiEntry.Parse(released).GroupBy(static entry => entry.Type)
-               from before in current.ContainsKey(type.Key) ? type : Representatives([.. type])
+               from before in current.ContainsKey(type.Key) ? [.. type] : Representatives([.. type])
                where !upgradeSteps.Contains(before.ShortName)
                from change in Changes(before, current.GetValueOrDefault(before.Name))
                select $"{before.Name}: {change}. {NameListing.Remedy(before.ShortName)}";
