@@ -10,7 +10,8 @@ if (args is not ([] or ["--connect", _]))
     return 2;
 }
 
-HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+// In Development, the application starts before its root exists.
+HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
 if (args is [_, string address])
     builder.Configuration["ConnectionStrings:Coordination"] = address;
 else

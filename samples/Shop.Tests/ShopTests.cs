@@ -3,6 +3,7 @@ using System.Reactive.Linq;
 using Coordination.Recipes;
 using Coordination.Server;
 using Coordination.Testing;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Shop.Tests;
@@ -27,6 +28,14 @@ public sealed class ShopTests : IAsyncLifetime
         await _second.DisposeAsync();
         await _server.DisposeAsync();
         Assert.Empty(_first.Errors.Concat(_second.Errors));
+    }
+
+    [Fact]
+    public async Task Test_host_needs_no_stored_configuration_in_any_environment()
+    {
+        using HttpClient client = _first.WithWebHostBuilder(static web => web.UseEnvironment("Staging")).CreateClient();
+
+        Assert.Equal("19", await client.GetStringAsync("/vat"));
     }
 
     [Fact]

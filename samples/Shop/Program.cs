@@ -6,7 +6,7 @@ using Shop;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddCoordination()
-    .AddConfiguration("/config/shop", source => source.FallbackFile = builder.Configuration["FallbackFile"])
+    .AddConfiguration("/config/shop")
     .AddLiveOptions<Prices>("Prices")
     .AddElectedService<PriceAnnouncer>("/leaders/prices")
     .AddScheduledJob<SalesReport>("sales-report", "* * * * *")

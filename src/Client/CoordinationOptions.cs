@@ -118,6 +118,13 @@ public sealed class CoordinationOptions
     /// </remarks>
     public string? RecoveryDirectory { get; set => field = string.IsNullOrWhiteSpace(value) ? null : value.Trim(); }
 
+    /// <summary>
+    /// Gets or sets a directory in which each source from <c>AddConfiguration</c> keeps its last valid values, so that the application can
+    /// start during an outage. The default, <see langword="null"/>, keeps no files.
+    /// </summary>
+    /// <remarks>Use a private, persistent directory, because the files contain secrets. Instances can share it. It is created if necessary.</remarks>
+    public string? FallbackDirectory { get; set => field = string.IsNullOrWhiteSpace(value) ? null : value.Trim(); }
+
     /// <summary>Gets or sets the TLS options, including the client certificate.</summary>
     public TlsOptions Tls { get; set => field = value ?? new(); } = new();
 
@@ -165,6 +172,7 @@ public sealed class CoordinationOptions
             DefaultAccess = DefaultAccess,
             SharedServicesPath = SharedServicesPath,
             RecoveryDirectory = RecoveryDirectory,
+            FallbackDirectory = FallbackDirectory,
             Tls = Tls.Clone(),
             Sasl = Sasl.Clone(),
             DisableTracing = DisableTracing,

@@ -48,6 +48,7 @@ internal static class CoordinationOptionsBinder
             Text with { Expected = $"one string, for example \"{ConnectionStringParser.Example}\"" },
         [nameof(CoordinationOptions.SharedServicesPath)] = Text with { Expected = "one string, for example \"/apps/:services\"" },
         [nameof(CoordinationOptions.RecoveryDirectory)] = Text with { Expected = "one string, for example \"/run/orders\"" },
+        [nameof(CoordinationOptions.FallbackDirectory)] = Text with { Expected = "one string, for example \"/var/lib/orders\"" },
         [SettingsDirectory.Key] = Text with { Expected = "one string, for example \"/run/secrets/orders\"" },
         [nameof(CoordinationOptions.SessionTimeout)] = Duration,
         [nameof(CoordinationOptions.ConnectTimeout)] = Duration,

@@ -27,6 +27,7 @@ internal static class CoordinationOptionsRules
         [
             ("Tls.CertificateFile", options.Tls.CertificateFile), ("Tls.KeyFile", options.Tls.KeyFile),
             ("Tls.AuthoritiesFile", options.Tls.AuthoritiesFile), (nameof(options.RecoveryDirectory), options.RecoveryDirectory),
+            (nameof(options.FallbackDirectory), options.FallbackDirectory),
         ];
         (string Name, string? Value)[] texts =
         [

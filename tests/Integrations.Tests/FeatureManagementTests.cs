@@ -13,7 +13,7 @@ public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixtur
     public async Task Feature_flags_and_their_filters_are_reloaded_while_the_application_runs()
     {
         const string flag = "/config/shop/FeatureManagement/NewCheckout";
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString)).UseTestClock()
             .AddConfiguration("/config/shop", static source => source.ConnectTimeout = Hang.Limit);
         builder.Services.AddFeatureManagement();

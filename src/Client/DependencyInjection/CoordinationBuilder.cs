@@ -35,7 +35,7 @@ internal sealed class CoordinationBuilder(IServiceCollection services, object? s
 
     public string OptionsName { get; } = NameOf(serviceKey);
 
-    /// <summary>Whether a container without a hosted server has created this client, as the temporary one of <c>LoadImmediately</c> can.</summary>
+    /// <summary>Whether a container without a hosted server has created this client, as the temporary one of an early configuration read can.</summary>
     public bool HadClientWithoutServer { get; set; }
 
     public static string NameOf(object? key) => key?.ToString() ?? Options.DefaultName;

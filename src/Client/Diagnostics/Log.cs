@@ -106,8 +106,8 @@ internal static partial class Log
     [LoggerMessage(
         55,
         LogLevel.Warning,
-        "The client was used before this application's own server was registered, as with LoadImmediately. The application cannot start "
-        + "while the quorum needs that server. Register the server first")]
+        "The client was used before this application's own server was registered, for example by a read of stored configuration. "
+        + "The application cannot start while the quorum needs that server. Register the server first")]
     public static partial void ServerRegisteredTooLate(this ILogger logger);
 
     [LoggerMessage(

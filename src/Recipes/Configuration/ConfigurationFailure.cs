@@ -36,13 +36,19 @@ internal static class ConfigurationFailure
     };
 
     /// <summary>Returns advice on the settings that would let the application start although a required source failed to load.</summary>
-    public static string HowToStartAnyway(CoordinationConfigurationSource source) => source.Registration.Tool is { } tool
-        ? $"The local settings may name another database, so {tool.Name} does not use them. To name one yourself, run 'database update --connection'."
-        : HowToStartTheApplication(source);
+    public static string HowToStartAnyway(CoordinationConfigurationSource source, Exception failure, string? file) =>
+        (failure is ZnodeNotFoundException ? HowToCreateRoot(source) : "") + (source.Registration.Tool is { } tool
+            ? $"The local settings may name another database, so {tool.Name} does not use them. To name one yourself, run 'database update --connection'."
+            : HowToStartTheApplication(source, file));
 
-    private static string HowToStartTheApplication(CoordinationConfigurationSource source) => source.FallbackFile is { } file
-        ? $"The fallback file '{file}' is missing, empty or unreadable; it is written after a successful load, once ValidateOnStart has passed. "
-            + $"To start without values, set {nameof(source.Optional)}."
-        : $"To start without values, set {nameof(source.Optional)}. "
-            + $"To keep the last loaded values for later starts, set {nameof(source.FallbackFile)}.";
+    private static string HowToCreateRoot(CoordinationConfigurationSource source) =>
+        $"If the path is right, run 'coordination create -p {source.ServerPathOf(ConfigurationRoots.Of(source).First())} "
+        + (source.Layout == ConfigurationLayout.JsonDocument ? "\"{}\" " : "")
+        + $"--server {source.ConnectionString.Split('/')[0].Replace(" ", "", StringComparison.Ordinal)}'. ";
+
+    private static string HowToStartTheApplication(CoordinationConfigurationSource source, string? file) => file is not null
+        ? $"The fallback file '{file}' is missing, empty or unreadable, or belongs to another root, chroot or environment. It is written after a "
+            + $"successful load, once ValidateOnStart has passed. To start without values, set {nameof(source.Optional)}."
+        : $"To start without values, set {nameof(source.Optional)}. To keep the last loaded values for later starts, "
+            + $"set {(source.Registration.UsesHostClient ? "Coordination:FallbackDirectory" : nameof(source.FallbackFile))}.";
 }

@@ -26,6 +26,9 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
     private volatile HealthProblem? _unanswered;
     private int _isRunning;
 
+    /// <summary>Whether the latest values came from a read-only server.</summary>
+    public bool HadNoQuorum { get; private set; }
+
     public bool HasConnected => _client is { Session.Id: not 0 };
 
     public void Dispose()
@@ -109,7 +112,7 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
             // Even without ReloadOnChange, watch until the first load succeeds. A later change can create a missing root or fix rejected
             // values.
             bool isLoaded;
-            while (!(isLoaded = await TryLoadAsync(client, loop, stop)) || source.ReloadOnChange || !provider.IsLoaded)
+            while (!(isLoaded = await TryLoadAsync(client, loop, stop)) || source.ReloadOnChange || !provider.IsLoaded || HadNoQuorum)
             {
                 if (isLoaded)
                     await WaitForChangeAsync(_reader!, stop);
@@ -129,8 +132,8 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
         {
             bool isRequested = TakeRequests();
             ISubtreeReader reader = _reader ??= await client.TryTrackChangesAsync(roots, Wake, stop) is { } tracker
-                ? new IncrementalSubtreeReader(client, roots, tracker, _copy)
-                : new RescanningSubtreeReader(client, roots, Wake);
+                ? new IncrementalSubtreeReader(client, roots, tracker, _copy, SyncAsync)
+                : new RescanningSubtreeReader(client, roots, Wake, SyncAsync);
             if (await reader.TryReadAsync(isRequested, stop) is not { } changes)
             {
                 if (reader.IsBroken)
@@ -162,6 +165,20 @@ internal sealed class ConfigurationLoader(CoordinationConfigurationSource source
             bool isUrgent = _served.Exists(static request => !request.IsSet);
             await DelayAsync(isUrgent ? RetryRules.RetryDelay : BackgroundLoop.RetryDelay, stop);
             return false;
+        }
+    }
+
+    /// <summary>A read-only server rejects a sync. It may be behind the values that the source has, so only the first load uses it.</summary>
+    private async ValueTask SyncAsync(ZnodePath root, CancellationToken stop)
+    {
+        try
+        {
+            await _client!.SyncAsync(root, stop);
+            HadNoQuorum = false;
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly && !provider.IsLoaded)
+        {
+            HadNoQuorum = true;
         }
     }
 

@@ -91,6 +91,9 @@ internal sealed partial class ConfigurationLog(string root = "")
     [LoggerMessage(3215, LogLevel.Warning, "A change to the configuration under {Root} was stored with a warning. {Warning}")]
     public static partial void LogCommitWarning(ILogger logger, string root, string warning);
 
+    [LoggerMessage(3230, LogLevel.Warning, "Ignoring the fallback file {File}, because it has the values of {Writer} and not those of {Reader}.")]
+    public static partial void LogForeignFallback(ILogger logger, string file, string writer, string reader);
+
     private static bool IsNew(ConcurrentDictionary<string, string> logged, string text, int capacity)
     {
         if (logged.Count > capacity)

@@ -50,6 +50,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>The values that the fallback file had at startup, or null.</summary>
     public ConfigurationValues? FileValues { get; private set; }
 
+    public bool HasValuesInFile => FileValues is { Keys.IsEmpty: false };
+
     /// <summary>What the change listeners threw when they were last notified.</summary>
     public Exception? ListenerError { get; private set; }
 
@@ -63,11 +65,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public bool IsLoaded => _state.Accepted is not null;
 
-    /// <summary>Whether the values in effect may differ from the server's, because the latest load failed or was rejected.</summary>
-    public bool IsStale => _state.Failure is not null;
+    /// <summary>Whether the values in effect may differ from the server's, because the latest load failed, was rejected or had no quorum.</summary>
+    public bool IsStale => _state.Failure is not null || _loader.HadNoQuorum;
 
     /// <summary>A file would carry values from one test's server to the next.</summary>
-    private FallbackFile? Fallback => Source.FallbackFile is { } path && !Registration.HasTemporaryServer ? new(path, Log) : null;
+    private FallbackFile? Fallback => Registration is { HasTemporaryServer: false, Fallback: var (path, owner) } ? new(path, Log, owner) : null;
 
     public override bool TryGet(string key, out string? value)
     {
@@ -207,7 +209,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (unvalidated.Length == 0)
             Review();
         else if (inFile.KeysThatDiffer(unsaved).Any())
-            ConfigurationLog.LogFallbackNotWritten(Log.Logger, Source.FallbackFile!, string.Join(", ", unvalidated));
+            ConfigurationLog.LogFallbackNotWritten(Log.Logger, Registration.Fallback!.Value.Path, string.Join(", ", unvalidated));
     }
 
     /// <summary>Discards the values of an optional source that live options rejected at startup.</summary>
@@ -236,7 +238,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (Registration.Tool is { } tool)
         {
             Registration.Print($"Warning: {tool.Name} did not get the stored configuration under {_root}, and uses "
-                + $"{(hasFile ? $"the fallback file '{Source.FallbackFile}'" : "only the local settings")}. {cause}");
+                + $"{(hasFile ? $"the fallback file '{Registration.Fallback?.Path}'" : "only the local settings")}. {cause}");
         }
     }
 
@@ -268,8 +270,11 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
         if (Registration is { UsesHostClient: false, Tool: null } && Source.ClientFactory is null)
             ConfigurationClient.CheckSettings(Source);
-        TimeSpan timeout = Registration.FirstTimeout(Source.ConnectTimeout);
-        return _loader.Load(timeout) ? null : TimeoutAfter(timeout);
+
+        // A load before Build() may have waited for the same servers already.
+        (TimeoutException? earlier, Registration.Immediate) = (Registration.Immediate?.Unanswered, null);
+        TimeSpan timeout = earlier is null ? Registration.FirstTimeout(Source.ConnectTimeout) : TimeSpan.Zero;
+        return _loader.Load(timeout) ? null : earlier ?? TimeoutAfter(timeout);
     }
 
     private void StartWithout(Exception failure)
@@ -279,7 +284,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             _loader.Dispose();
             throw new InvalidOperationException(
                 OneLine($"Cannot load configuration from {_root}. {ConfigurationFailure.Cause(Source, failure)} "
-                    + ConfigurationFailure.HowToStartAnyway(Source)),
+                    + ConfigurationFailure.HowToStartAnyway(Source, failure, Registration.Fallback?.Path)),
                 failure is TimeoutException ? null : failure);
         }
 
@@ -292,7 +297,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     private ConfigurationRules CurrentRules()
     {
-        ConfigurationRules rules = new(_root, Source.Optional, RequiresRoot: !Registration.UsesHostClient, Source.ValidationError);
+        bool requiresRoot = Registration is { UsesHostClient: false }
+            or { IsDeployed: true, Connection: { IsChrootFromSettingsDirectory: false, HasHostedServer: false } };
+        ConfigurationRules rules = new(_root, Source.Optional, requiresRoot, Source.ValidationError);
         if (_keys.HasRoot || _state.HasStarted)
             return rules;
 
@@ -300,7 +307,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (Registration.HasTemporaryServer)
             return rules with { Validate = static _ => null };
 
-        return FileValues is null ? rules : rules with { RequiresRoot = true };
+        return HasValuesInFile ? rules with { RequiresRoot = true } : rules;
     }
 
     private string[] ChangedKeys() =>
@@ -324,6 +331,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         bool expectsRoot = !Source.Optional || Registration.Tool is not null;
         if (!IsLoaded && !_keys.HasRoot && expectsRoot)
             AnnounceStartWithout(new ZnodeNotFoundException(_root));
+        else if (!IsLoaded && _loader.HadNoQuorum)
+            ConfigurationLog.LogStarted(Log.Logger, _root.Value, "with the values of a read-only server", "The servers have no quorum.");
         else if (!IsLoaded)
             ConfigurationLog.LogLoaded(Log.Logger, _root.Value, _keys.Values.Keys.Count);
         if (changed.Length > 0 && _state.HasStarted)
@@ -375,9 +384,10 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         if (isApproved && verdict is not null && !IsStale)
             History.RecordApplied(Values, _progress.Zxid);
 
-        bool holdsBackFile = FileValues is null ? verdict is { HoldsBackFirstFile: true } : verdict is { HoldsBackExistingFile: true };
+        // An empty root is saved too, unless the source can start without a file. It never replaces values.
+        bool holdsBackFile = HasValuesInFile ? _loader.HadNoQuorum || verdict is { HoldsBackExistingFile: true } : verdict is { HoldsBackFirstFile: true };
         if (isApproved && !holdsBackFile)
-            MoveTo(State.Approving());
+            MoveTo((State with { Saved = _state.Saved ?? (Source.Optional ? null : _state.Unsaved) }).Approving());
 
         bool awaitsStart = isApproved && verdict is { IsProvisional: true };
         bool mayUseFile = awaitsStart && !_state.HasChanged && FileValues?.KeysThatDiffer(Values).Any() == true;

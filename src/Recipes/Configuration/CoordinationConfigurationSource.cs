@@ -83,14 +83,14 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
 
     /// <summary>
     /// Gets or sets the path of a file that stores the last known values. The file is used when the values cannot be loaded at startup,
-    /// and by options that reject a stored value then.
+    /// and by options that reject a stored value then. It takes precedence over <see cref="CoordinationOptions.FallbackDirectory"/>.
     /// </summary>
     /// <remarks>
     /// Only the owner can read a new file, and an existing file keeps its mode. Several processes can share the file. An empty
     /// configuration never overwrites it; to discard the stored values, delete the file. The file is not used with an embedded server whose
-    /// data is temporary. Use a private, persistent folder outside the project, because <c>dotnet publish</c> ships a web project's JSON files.
+    /// data is temporary. It serves only the root, chroot and environment that wrote it. Use a private, persistent folder.
     /// </remarks>
-    public string? FallbackFile { get; set; }
+    public string? FallbackFile { get; set => field = string.IsNullOrWhiteSpace(value) ? null : value; }
 
     /// <summary>
     /// Gets or sets a value that indicates whether the source reports which changes it has applied or rejected. The default is
@@ -107,12 +107,11 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     public bool ReplaceLists { get; set; }
 
     /// <summary>
-    /// Gets or sets a value that indicates whether <c>AddConfiguration</c> loads the values before it returns, so that you can read them
-    /// before the host is built. The default is <see langword="false"/>.
+    /// Gets or sets a value that indicates whether <c>AddConfiguration</c> loads the values before it returns, even in Development. By
+    /// default, the first read loads them, except in Development and under a test host, where they are loaded when the host is built.
     /// </summary>
     /// <remarks>
-    /// This load uses the client settings that are registered so far. A test host adds its embedded server later, so turn this option off
-    /// in tests. If the load fails and the source can neither use a fallback file nor start empty, <c>Build()</c> throws.
+    /// This load uses the client settings that are registered so far. A test host adds its server later, so turn this option off in tests.
     /// </remarks>
     public bool LoadImmediately { get; set; }
 
@@ -138,22 +137,22 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
-        CheckDurations();
+        if (ReloadDelay < TimeSpan.Zero || ConnectTimeout <= TimeSpan.Zero)
+            throw new InvalidOperationException("ReloadDelay must not be negative, and ConnectTimeout must be positive.");
+        if (ReloadDelay.Days > 0 || ConnectTimeout.Days > 0)
+            throw new InvalidOperationException("ReloadDelay and ConnectTimeout must be shorter than a day. Write 5 seconds as \"00:00:05\".");
         if (ReplaceLists && builder is not IConfiguration)
             throw new InvalidOperationException("ReplaceLists must read the other sources. Use builder.Configuration or a ConfigurationManager.");
+        if (FallbackFile is not null)
+            PrepareFallback(builder);
 
         var provider = new CoordinationConfigurationProvider(this, Registration) { Lists = ReplaceLists ? new((IConfiguration)builder) : null };
         Registration.Providers[provider] = null;
         return provider;
     }
 
-    internal void CheckDurations()
-    {
-        if (ReloadDelay < TimeSpan.Zero || ConnectTimeout <= TimeSpan.Zero)
-            throw new InvalidOperationException("ReloadDelay must not be negative, and ConnectTimeout must be positive.");
-        if (ReloadDelay.Days > 0 || ConnectTimeout.Days > 0)
-            throw new InvalidOperationException("ReloadDelay and ConnectTimeout must be shorter than a day. Write 5 seconds as \"00:00:05\".");
-    }
+    /// <summary>Returns a path as a client without the chroot sees it.</summary>
+    internal string ServerPathOf(string path) => "/" + (ConnectionString.Split('/', 2).ElementAtOrDefault(1)?.TrimEnd('/') + path).Trim('/');
 
     /// <summary>Why <see cref="Validate"/> rejects the values, or null if it accepts them.</summary>
     internal InvalidDataException? ValidationError(ConfigurationValues values)
@@ -171,5 +170,15 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
         {
             return new(OneLine($"Validation rejected the configuration under {Root}: {e.Message}"), e);
         }
+    }
+
+    private void PrepareFallback(IConfigurationBuilder builder)
+    {
+        CoordinationConfigurationSource? first = builder.Sources.OfType<CoordinationConfigurationSource>()
+            .FirstOrDefault(other => other != this && other.FallbackFile is { } file && Path.GetRelativePath(file, FallbackFile!) == ".");
+        if (first is not null)
+            throw new InvalidOperationException(OneLine($"The sources {first.Root} and {Root} have the same fallback file. Give each its own."));
+        Registration.Fallback ??= Registration.UsesHostClient ? null : Recipes.FallbackFile.Locate(this, (builder as IConfiguration)?["environment"]
+            ?? Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Production");
     }
 }

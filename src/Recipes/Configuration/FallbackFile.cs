@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 
 namespace Coordination.Recipes;
@@ -7,9 +9,26 @@ namespace Coordination.Recipes;
 /// because values may be secret. An empty configuration never overwrites the file, because the file must survive a loss of the znodes.
 /// </summary>
 /// <param name="log">Receives file errors, which never stop the application.</param>
-internal sealed class FallbackFile(string path, ConfigurationLog log)
+/// <param name="owner">The root, chroot and environment whose values the file holds, or null to accept any.</param>
+internal sealed class FallbackFile(string path, ConfigurationLog log, string? owner = null)
 {
-    /// <summary>Returns the stored values, or null if the file is missing, unreadable or has no values.</summary>
+    /// <summary>Earlier releases skip an entry with this prefix, so they can read the file after a rollback.</summary>
+    private const string OwnerEntry = ":added::owner";
+
+    /// <summary>Returns the path of a source's file and its owner, or null if the source has no file.</summary>
+    public static (string Path, string Owner)? Locate(CoordinationConfigurationSource source, string environment, string? application = null, string? directory = null)
+    {
+        string root = source.ServerPathOf(source.Root), owner = $"{root} in {environment.ToUpperInvariant()}";
+        if (source.FallbackFile is not null || string.IsNullOrEmpty(directory))
+            return source.FallbackFile is { } file ? (file, owner) : null;
+
+        // The hash separates the sources whose readable names are equal. Another formula would lose every deployed file.
+        string identity = string.Join('\n', [application, owner, $"{source.Registration.ClientKey}", $"{source.Layout}", .. ConfigurationRoots.Of(source)]);
+        string name = string.Concat((application + root).Take(100).Select(static c => char.IsAsciiLetterOrDigit(c) ? c : '-'));
+        return (Path.Combine(directory, $"{name}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 8)}.json"), owner);
+    }
+
+    /// <summary>Returns the stored values, or null if the file is missing, unreadable or another source's. Only an empty root has no values.</summary>
     public Dictionary<string, string?>? TryRead()
     {
         try
@@ -20,13 +39,20 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
             // Another process that shares the file must be able to replace it meanwhile.
             using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             using var document = JsonDocument.Parse(stream);
+            string? writer = document.RootElement.TryGetProperty(OwnerEntry, out JsonElement entry) ? entry.GetString() : null;
+            if (writer is not null && owner is not null && writer != owner)
+            {
+                ConfigurationLog.LogForeignFallback(log.Logger, path, writer, owner);
+                return null;
+            }
+
             var keys = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
             foreach (JsonProperty property in document.RootElement.EnumerateObject().Where(static property => !IsEarlierValue(property.Name)))
                 keys[property.Name] = property.Value.GetString();
 
             if (keys.Keys.Select(ConfigurationKeys.DepthViolation).FirstOrDefault(static violation => violation is not null) is { } tooDeep)
                 throw new JsonException(OneLine(tooDeep));
-            return keys.Count > 0 ? keys : null;
+            return keys.Count > 0 || writer is not null ? keys : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
         {
@@ -38,17 +64,18 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
     /// <returns>False if the write failed. The failure of a retry is not logged.</returns>
     public bool Write(IReadOnlyDictionary<string, string?> keys, bool isRetry = false)
     {
-        if (keys.Count == 0)
+        if (keys.Count == 0 && File.Exists(path))
             return true;
 
         // Several processes can share the file, so each write has its own temporary file.
         string temporary = $"{path}.{Guid.NewGuid():N}.new";
         try
         {
+            new FileInfo(path).Directory?.Create();
             try
             {
                 WriteNew(temporary, keys);
-                File.Move(temporary, path, overwrite: true);
+                File.Move(temporary, path, overwrite: keys.Count > 0);
                 return true;
             }
             finally
@@ -79,6 +106,8 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
             File.SetUnixFileMode(stream.SafeFileHandle, File.GetUnixFileMode(path));
         using var writer = new Utf8JsonWriter(stream, new() { Indented = true });
         writer.WriteStartObject();
+        if (owner is not null)
+            writer.WriteString(OwnerEntry, owner);
         foreach ((string key, string? value) in keys.OrderBy(static p => p.Key, StringComparer.Ordinal))
             writer.WriteString(key, value);
         writer.WriteEndObject();

@@ -14,7 +14,8 @@ namespace Coordination.Recipes;
 /// <param name="tracker">Reports which znodes under the roots have changed. The reader disposes it.</param>
 /// <param name="copy">What earlier readers of the same roots have read. This reader keeps it up to date.</param>
 internal sealed class IncrementalSubtreeReader(
-    ICoordinationClient client, IReadOnlyList<ZnodePath> roots, IZnodeChangeTracker tracker, SubtreeCopy? copy = null) : ISubtreeReader
+    ICoordinationClient client, IReadOnlyList<ZnodePath> roots, IZnodeChangeTracker tracker, SubtreeCopy? copy = null,
+    Func<ZnodePath, CancellationToken, ValueTask>? sync = null) : ISubtreeReader
 {
     private const int MaxInFlight = 256;
 
@@ -85,7 +86,7 @@ internal sealed class IncrementalSubtreeReader(
     private async Task ReadAllAsync(CancellationToken cancellationToken)
     {
         // Sync first, so that a lagging follower does not return old values.
-        await client.SyncAsync(roots[0], cancellationToken);
+        await (sync ?? client.SyncAsync)(roots[0], cancellationToken);
         CollectChanges();
         _pending.Clear();
         (_read, _isComplete, _hasReadAll) = ([], true, true);

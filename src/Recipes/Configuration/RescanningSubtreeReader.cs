@@ -13,12 +13,13 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
     private readonly IReadOnlyList<ZnodePath> _roots;
     private readonly ConcurrentQueue<ZnodePath> _notified = new();
     private readonly HashSet<ZnodePath> _pending = [];
+    private readonly Func<ZnodePath, CancellationToken, ValueTask> _sync;
     private readonly IDisposable _subscription;
     private volatile Exception? _watchError;
 
-    public RescanningSubtreeReader(ICoordinationClient client, IReadOnlyList<ZnodePath> roots, Action onChange)
+    public RescanningSubtreeReader(ICoordinationClient client, IReadOnlyList<ZnodePath> roots, Action onChange, Func<ZnodePath, CancellationToken, ValueTask> sync)
     {
-        (_client, _roots) = (client, roots);
+        (_client, _roots, _sync) = (client, roots, sync);
         _subscription = roots.Select(root => client.ObserveTree(root)).Merge()
             .Where(static change => change.Kind != TreeChangeKind.Suspended && RolloutPaths.AffectedBy(change.Path) is not null)
             .Subscribe(
@@ -59,6 +60,7 @@ internal sealed class RescanningSubtreeReader : ISubtreeReader
         _pending.Clear();
         for (int pass = 0; pass < MaxPasses; pass++)
         {
+            await _sync(_roots[0], cancellationToken);
             if (await SubtreeSnapshot.TryReadAsync(_client, _roots, cancellationToken) is { } snapshot)
                 return new(snapshot.Znodes.ToDictionary(static znode => znode.Path, static znode => (Znode?)znode), IsComplete: true);
         }

@@ -26,6 +26,8 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
 
         for (int pass = 0; pass < MaxPasses; pass++)
         {
+            // Sync first, so that a lagging server does not return old values.
+            await client.SyncAsync(roots[0], cancellationToken);
             if (await TryReadAsync(client, roots, cancellationToken) is { } subtree)
                 return subtree;
         }
@@ -43,8 +45,6 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     public static async Task<SubtreeSnapshot?> TryReadAsync(
         ICoordinationClient client, IReadOnlyList<ZnodePath> roots, CancellationToken cancellationToken)
     {
-        // Sync first, so that a lagging server does not return old values.
-        await client.SyncAsync(roots[0], cancellationToken);
         var read = new List<Entry>();
         var absent = new List<ZnodePath>();
         ZnodePath[] level = [.. roots];

@@ -23,8 +23,8 @@ public static class CoordinationConfigurationBuilderExtensions
 
     /// <summary>Adds a znode subtree to the application's configuration. The source uses this client's settings and session.</summary>
     /// <remarks>
-    /// The values are loaded when the host is built, unless you set <see cref="CoordinationConfigurationSource.LoadImmediately"/>.
-    /// If the root does not exist yet, the application starts without values and logs a warning.
+    /// The values are loaded when the host is built or, outside Development and test hosts, at an earlier first read. There, a missing root
+    /// also fails the start, unless the source is optional, has a fallback file, or uses a settings directory's chroot or a server in this host.
     /// <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 15 ms.
     /// </remarks>
     /// <param name="builder">The builder to add to.</param>
@@ -41,7 +41,7 @@ public static class CoordinationConfigurationBuilderExtensions
         builder.AddRecipes();
         object? context = builder.Services
             .LastOrDefault(static service => service.ServiceType == typeof(HostBuilderContext) && !service.IsKeyedService)?.ImplementationInstance;
-        if (context is not HostBuilderContext { Configuration: IConfigurationManager configuration })
+        if (context is not HostBuilderContext { Configuration: IConfigurationManager configuration, HostingEnvironment: var environment })
         {
             throw new InvalidOperationException(
                 "AddConfiguration needs the services of a WebApplicationBuilder or HostApplicationBuilder. Without one, call "
@@ -52,7 +52,7 @@ public static class CoordinationConfigurationBuilderExtensions
         {
             Root = path,
             ReloadDelay = TimeSpan.FromMilliseconds(15),
-            Registration = new() { UsesHostClient = true, ClientKey = builder.ServiceKey },
+            Registration = new() { UsesHostClient = true, ClientKey = builder.ServiceKey, IsUnderTestHost = TestHost.IsCalling() },
         };
         configure?.Invoke(source);
         if (source is not { ConnectionString.Length: 0, Credentials.Count: 0, Tls.Enabled: false, Sasl.Mechanism: SaslMechanism.None })
@@ -62,7 +62,7 @@ public static class CoordinationConfigurationBuilderExtensions
                 + "for example in the Coordination section, and not on the source.");
         }
 
-        HostConfiguration.AddSource(builder.Services, configuration, source);
+        HostConfiguration.AddSource(builder.Services, configuration, environment, source);
         object? key = builder.ServiceKey;
         builder.Services.AddKeyedSingleton(
             key, (services, _) => new ConfigurationWriter(services.Recipes(key).Client, source) { Logger = services.RecipesLog() });

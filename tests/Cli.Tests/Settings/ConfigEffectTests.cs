@@ -230,7 +230,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
 
     private IHost Build(Action<ICoordinationBuilder> add)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop", EnvironmentName = Environments.Development });
         add(builder.Services.AddCoordination(_tool.Server.ConnectionString).UseTestClock().AddConfiguration("/config", static source =>
         {
             source.ConnectTimeout = Hang.Limit;

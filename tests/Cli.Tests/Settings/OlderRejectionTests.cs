@@ -133,7 +133,7 @@ public sealed class OlderRejectionTests : IAsyncLifetime
     {
         foreach (Action<ICoordinationBuilder> add in instances)
         {
-            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop", EnvironmentName = Environments.Development });
             add(builder.Services.AddCoordination(_tool.Server.ConnectionString).UseTestClock().AddConfiguration("/config", static source =>
             {
                 source.ConnectTimeout = Hang.Limit;

@@ -12,7 +12,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     [Fact]
     public async Task The_injected_writer_changes_the_last_source_in_its_layout()
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.AddCoordination(Server.ConnectionString)
             .AddConfiguration("/shared", static source => source.ConnectTimeout = Hang.Limit)
             .AddConfiguration("/config", static source => (source.ConnectTimeout, source.Layout) = (Hang.Limit, ConfigurationLayout.JsonDocument));

@@ -44,8 +44,9 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Host_starts_against_an_empty_server_even_if_code_sets_a_configuration_key_before_Build()
+    public async Task Host_starts_with_an_empty_root_even_if_code_sets_a_configuration_key_before_Build()
     {
+        await WriteAsync("/config", "");
         HostApplicationBuilder builder = NewBuilder();
         builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad);
         builder.Configuration["urls"] = "http://localhost:8080";

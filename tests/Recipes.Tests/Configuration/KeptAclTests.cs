@@ -13,6 +13,7 @@ public sealed class KeptAclTests : HostFixture
     [Fact]
     public async Task The_injected_writer_logs_its_warnings_and_a_running_application_sees_no_kept_ACL()
     {
+        await WriteAsync("/config", "");
         using IHost host = BuildHost();
         IConfigurationWriter writer = host.Services.GetRequiredService<IConfigurationWriter>();
         await writer.ImportAsync("""{"Secrets": {"Db": 1, "a/b": 1}}""");

@@ -16,6 +16,6 @@ public sealed class ReleasedFallbackTests : HostFixture
         await WriteAsync("/config/Prices/Vat", "500");
 
         await UntilAsync(() => Saved().Count == 1, "the server's values are saved");
-        Assert.Equal("""{"Prices:Vat":"500"}""", string.Concat((await File.ReadAllTextAsync(Fallback)).Where(static c => !char.IsWhiteSpace(c))));
+        Assert.Equal("""{":added::owner":"/configinPRODUCTION","Prices:Vat":"500"}""", string.Concat((await File.ReadAllTextAsync(Fallback)).Where(static c => !char.IsWhiteSpace(c))));
     }
 }

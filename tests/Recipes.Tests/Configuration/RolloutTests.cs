@@ -47,6 +47,7 @@ public sealed class RolloutTests : HostFixture
     public async Task Rollout_omits_instances_that_read_another_subtree_and_reports_Unknown_if_their_layout_differs()
     {
         await WriteAsync("/config", "{}");
+        await WriteAsync("/config/orders", "");
         using IHost orders = BuildHost(configure: static source => (source.Layout, source.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
         using IHost json = BuildHost(configure: static source => source.Layout = ConfigurationLayout.JsonDocument);
 
@@ -188,7 +189,7 @@ public sealed class RolloutTests : HostFixture
     [Fact]
     public async Task Status_reporting_does_not_create_a_missing_configuration_root()
     {
-        using IHost host = NewBuilder($"{Server.ConnectionString}/shop", "/").Build();
+        using IHost host = NewBuilder($"{Server.ConnectionString}/shop", "/", configure: static source => source.Optional = true).Build();
 
         Assert.Null(await Writer.ExistsAsync("/shop"));
     }

@@ -89,6 +89,7 @@ public sealed class BackgroundFailureTests : IAsyncLifetime
     {
         var failure = (Exception)Activator.CreateInstance(type, "secret")!;
         var strategy = new ThrowingStrategy();
+        await _admin.CreateAsync("/config");
         Build(_server.ConnectionString, builder => builder.AddConfiguration("/config").ConfigureCallRetry(pipeline => pipeline.AddStrategy(_ => strategy)));
         strategy.Failure = failure;
         await _host!.StartAsync();

@@ -15,6 +15,7 @@ public sealed class Version11Tests : HostFixture
     [InlineData(false)]
     public async Task Asynchronous_validator_of_other_options_decides_whether_the_host_starts(bool isValid)
     {
+        await WriteAsync("/config", "");
         using IHost host = BuildHost(builder => builder.Services.AddOptions<Mail>().BindConfiguration("Mail")
             .Validate((_, _) => Task.FromResult(isValid), "The server is down.").ValidateOnStart());
 

@@ -27,6 +27,15 @@ internal sealed class ConfigurationRegistration
     /// <summary>Whether the server starts empty and discards its data, as the embedded server of a test does.</summary>
     public bool HasTemporaryServer { get; set; }
 
+    public bool IsUnderTestHost { get; init; }
+
+    /// <summary>Whether the instance runs on real servers outside Development and tests, so that it must not use local values by accident.</summary>
+    public bool IsDeployed { get; set; }
+
+    public ConnectionSettings? Connection { get; set; }
+
+    public (string Path, string Owner)? Fallback { get; set; }
+
     public BuildTool? Tool { get; } = BuildTool.Current;
 
     /// <summary>Whether a build tool continues with the local settings where the application would fail to start.</summary>
@@ -38,7 +47,7 @@ internal sealed class ConfigurationRegistration
     /// <summary>Receives messages that the user must see when the application's log is not shown.</summary>
     public Action<string> Print { get; set; } = static line => Console.Error.WriteLine(line);
 
-    /// <summary>The result of <see cref="CoordinationConfigurationSource.LoadImmediately"/>.</summary>
+    /// <summary>The result of a load before <c>Build()</c>, until the host has loaded the values itself.</summary>
     public ImmediateLoad? Immediate { get; set; }
 
     public EarlyReads? EarlyReads { get; set; }

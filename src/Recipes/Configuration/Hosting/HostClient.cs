@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -14,10 +15,14 @@ internal static class HostClient
         IServiceProvider services, CoordinationConfigurationSource source, ConfigurationRegistration registration)
     {
         object? key = registration.ClientKey;
+        IHostEnvironment host = services.GetRequiredService<IHostEnvironment>();
         try
         {
-            source.ConnectionString = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString()).ConnectionString;
-            registration.Client = services.OfClient<ICoordinationClient>(key);
+            CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString());
+            string? directory = options.FallbackDirectory ?? services.GetService<IConfiguration>()?["Coordination:FallbackDirectory"]?.Trim();
+            source.ConnectionString = options.ConnectionString;
+            registration.Fallback = FallbackFile.Locate(source, host.EnvironmentName, host.ApplicationName, directory);
+            (registration.Client, registration.Connection) = (services.OfClient<ICoordinationClient>(key), new(services, key));
         }
         catch (Exception e) when (registration.Tool is not null)
         {
@@ -26,6 +31,7 @@ internal static class HostClient
             return null;
         }
 
+        registration.IsDeployed = source.ConnectionString.Length > 0 && !(host.IsDevelopment() || registration.IsUnderTestHost || registration.AcceptsLocalSettings);
         if (source.ConnectionString.Length > 0)
             return null;
 
@@ -37,7 +43,7 @@ internal static class HostClient
                 : "A build tool does not open the data of an embedded server."));
 
             // A developer's embedded server is never available to a tool, and the local settings name that developer's database.
-            if (server is not null && services.GetService<IHostEnvironment>()?.IsDevelopment() == true)
+            if (server is not null && host.IsDevelopment())
                 (registration.AcceptsLocalSettings, registration.Immediate) = (true, null);
             return null;
         }

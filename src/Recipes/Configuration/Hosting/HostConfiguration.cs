@@ -43,17 +43,27 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }) ?? [];
 
     /// <summary>Adds a source that loads with the host's client.</summary>
-    public static void AddSource(IServiceCollection services, IConfigurationManager configuration, CoordinationConfigurationSource source)
+    public static void AddSource(
+        IServiceCollection services, IConfigurationManager configuration, IHostEnvironment host, CoordinationConfigurationSource source)
     {
-        source.CheckDurations();
-        if (source.LoadImmediately)
-            source.Registration.Immediate = ImmediateLoad.Run(services, configuration, source);
+        ConfigurationRegistration registration = source.Registration;
         configuration.Add(source);
-        source.Registration.EarlyReads = new(configuration);
-        if (source.Registration.Immediate is null)
-            source.Registration.EarlyAssignments = new(configuration);
+        Lazy<ConfigurationValues?> load = new(LoadEarly);
+        (registration.EarlyReads, registration.EarlyAssignments) = (new(configuration, load), new(configuration));
+        if (source.LoadImmediately)
+            _ = load.Value;
         services.MarkRegistered<AddedSource>().AddSingleton(new AddedSource(source));
         AddTo(services);
+
+        // A developer's application and a test often register their server after the first read.
+        ConfigurationValues? LoadEarly()
+        {
+            if (source.LoadImmediately || !(host.IsDevelopment() || registration.IsUnderTestHost))
+                registration.Immediate = ImmediateLoad.Run(services, configuration, source);
+            foreach (CoordinationConfigurationProvider provider in registration.Providers.Keys)
+                provider.Values = registration.Immediate?.Values ?? provider.Values;
+            return registration.Immediate?.Values;
+        }
     }
 
     public static void AddTo(IServiceCollection services)
@@ -157,22 +167,29 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         Array.ForEach(_sources, static source => source.Registration.EarlyReads?.Stop());
         Array.ForEach(_sources, static source => source.Registration.EarlyReads?.CaptureValues());
 
-        // Values that were loaded immediately can come from a server that a test has replaced since.
+        // Values that were loaded early can come from a server that has been replaced since.
         foreach (CoordinationConfigurationProvider provider in waiting.Where(static provider => provider.Registration.Immediate is not null))
             provider.Values = ConfigurationValues.Empty;
 
-        foreach (CoordinationConfigurationSource source in _sources)
-        {
-            HostClient.Connect(services, source, source.Registration)?.EnsureStarted();
-            if (source.Registration is { Immediate.Error: { } error, HasTemporaryServer: false })
-                ExceptionDispatchInfo.Throw(error);
-            source.Registration.Immediate = null;
-        }
-
+        CoordinationConfigurationSource[] redirected = Array.FindAll(_sources, Connect);
         foreach (CoordinationConfigurationProvider provider in Providers)
             provider.Log.Attach(_guards.Logger);
         _guards.Configuration = _configuration;
         Array.ForEach(waiting, static provider => provider.Load());
+        foreach (CoordinationConfigurationProvider provider in waiting.Where(provider => redirected.Contains(provider.Source)))
+            provider.Registration.EarlyReads?.ThrowIfOutdated(provider);
+    }
+
+    /// <returns>Whether a deployed application has read values that were loaded with other connection settings.</returns>
+    private bool Connect(CoordinationConfigurationSource source)
+    {
+        ConfigurationRegistration registration = source.Registration;
+        HostClient.Connect(services, source, registration)?.EnsureStarted();
+        bool isRedirected = registration.Immediate is { } early && registration.Connection?.Matches(early.Connection) != true;
+        registration.Immediate = isRedirected ? null : registration.Immediate;
+        if (registration.Immediate?.Error is { } error)
+            ExceptionDispatchInfo.Throw(error);
+        return isRedirected && registration.IsDeployed;
     }
 
     /// <summary>Connects a provider to the host's log and checks, and starts its status reports. This method is idempotent.</summary>
@@ -237,7 +254,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
             foreach (CoordinationConfigurationProvider provider in guards.Providers())
             {
-                IEnumerable<OptionsGuard> unvalidated = guards.AwaitedByFile(exists: provider.FileValues is not null);
+                IEnumerable<OptionsGuard> unvalidated = guards.AwaitedByFile(exists: provider.HasValuesInFile);
                 provider.FinishFallbackFile([.. unvalidated.Select(static guard => guard.Label).Order(StringComparer.Ordinal)]);
             }
         }

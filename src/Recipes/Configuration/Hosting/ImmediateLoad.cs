@@ -8,9 +8,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Recipes;
 
 /// <summary>The values that a source supplies until the host is built and loads them with its own client.</summary>
-/// <param name="Error">Why the host must not start. It is thrown by <c>Build()</c>, because a test host may yet replace the server.</param>
-internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Error)
+/// <param name="Error">Why the host must not start. It is thrown by <c>Build()</c>, unless the connection settings have changed by then.</param>
+internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSettings? Connection, Exception? Error, TimeoutException? Unanswered)
 {
+    /// <summary>Whether the caller is part of a load, whose client reads the configuration for its own settings.</summary>
+    public static AsyncLocal<bool> Running { get; } = new();
+
     /// <summary>Reads the values with a temporary client, which has the settings that are registered so far. Nothing is written.</summary>
     /// <returns>Null if the client uses an embedded server, which is available only once the host is built.</returns>
     [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Adding a source is synchronous.")]
@@ -23,14 +26,15 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Erro
         // A container does not dispose instances. It would dispose the application's configuration and log providers.
         services.AddSingleton(configuration).AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
 
-        // The container disposes its meters, and OpenTelemetry would then end the same metrics of every other client.
-        services.PostConfigureAll<CoordinationOptions>(static options => options.DisableMetrics = true);
+        // OpenTelemetry would end every client's metrics with this container's meters. Crash recovery would have no time to finish.
+        services.PostConfigureAll<CoordinationOptions>(static options => (options.DisableMetrics, options.RecoveryDirectory) = (true, null));
         using IDisposable blocked = BlockedPoolThread.Replace();
         ServiceProvider container = services.BuildServiceProvider();
         ConfigurationRegistration final = source.Registration;
+        ConfigurationRegistration temporary = new() { UsesHostClient = true, ClientKey = final.ClientKey, IsUnderTestHost = final.IsUnderTestHost, Print = final.Print };
+        Running.Value = true;
         try
         {
-            ConfigurationRegistration temporary = new() { UsesHostClient = true, ClientKey = final.ClientKey, Print = final.Print };
             if (HostClient.Connect(container, source, temporary) is not null)
                 return null;
 
@@ -38,18 +42,19 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, Exception? Erro
             final.Client = temporary.Client;
             using var provider = new CoordinationConfigurationProvider(source, temporary);
             provider.Load();
-            return new(provider.Values, Error: null);
+            return new(provider.Values, temporary.Connection, Error: null, provider.State.Failure as TimeoutException);
         }
         catch (Exception e)
         {
             // The application can fail for lack of a value before it reaches Build().
             final.Print($"Warning: The stored configuration under {source.Root} is not available before Build(). {e.Message}");
-            return new(ConfigurationValues.Empty, e);
+            return new(ConfigurationValues.Empty, temporary.Connection, e, Unanswered: null);
         }
         finally
         {
             final.Client = null;
             Task.WaitAny(Task.Run(() => container.DisposeAsync().AsTask()));
+            Running.Value = false;
         }
     }
 }

@@ -126,6 +126,7 @@ public sealed class OptionsCheckTests : HostFixture
     [InlineData("live")]
     public async Task Ordinary_values_cause_no_warning(string style)
     {
+        await WriteAsync("/config", "");
         using IHost host = Build(style, static builder => builder.Services.AddOptions<Retry>().BindConfiguration("Prices:Other:Retry"));
         await host.StartAsync();
         string[] pairs =
@@ -217,6 +218,7 @@ public sealed class OptionsCheckTests : HostFixture
     [Fact]
     public async Task Misspelled_key_is_found_if_the_binder_skips_a_complex_property()
     {
+        await WriteAsync("/config", "");
         using IHost host = BuildHost(static builder => builder.AddLiveOptions<Retry>(
             "Retry", static (section, retry) => retry.Count = section.GetValue<int>("Count")));
 

@@ -191,6 +191,7 @@ public sealed class ApplicationCodeTests : HostFixture
     [Fact]
     public async Task Container_needs_no_keyed_lookup_with_a_null_key()
     {
+        await WriteAsync("/config", "");
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config");
         for (int i = 0; i < builder.Services.Count; i++)
         {

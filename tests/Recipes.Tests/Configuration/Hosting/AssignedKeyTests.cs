@@ -9,6 +9,9 @@ public sealed class AssignedKeyTests : HostFixture
 {
     private const string Key = "Jwt:Key";
 
+    private static readonly (string? Local, string Environment)[] Hosts =
+        [(null, "Development"), ("", "Development"), ("local", "Development"), ("local", "Production")];
+
     private static readonly Dictionary<string, Action<IConfiguration>> Programs = new(StringComparer.Ordinal)
     {
         ["unset variable"] = static c => c[Key] = c["Unset"] ?? c[Key],
@@ -34,17 +37,17 @@ public sealed class AssignedKeyTests : HostFixture
     public async Task Assignment_has_the_same_result_as_with_a_source_that_is_already_loaded(string program)
     {
         await WriteAsync("/config/Jwt/Key", "stored");
-        foreach (string? local in new[] { null, "", "local" })
+        foreach ((string? local, string environment) in Hosts)
         {
             using var loaded = new ConfigurationManager();
             loaded.AddInMemoryCollection([new(Key, "stored"), new("Other", "other")]);
-            HostApplicationBuilder builder = WithLocalValue(local);
+            HostApplicationBuilder builder = WithLocalValue(local, environment);
 
             Programs[program](loaded);
             Programs[program](builder.Configuration);
             using IHost host = builder.Build();
 
-            Assert.Equal((local, loaded[Key]), (local, builder.Configuration[Key]));
+            Assert.Equal((local, environment, loaded[Key]), (local, environment, builder.Configuration[Key]));
         }
     }
 
@@ -82,6 +85,7 @@ public sealed class AssignedKeyTests : HostFixture
         await WriteAsync("/config/a", "first");
         await WriteAsync("/second/b", "second");
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config", static builder => builder.AddConfiguration("/second"));
+        builder.Environment.EnvironmentName = Environments.Development;
         string[] keys = ["a", "b", "c"];
 
         Array.ForEach(keys, key => builder.Configuration[key] ??= "default");
@@ -93,8 +97,9 @@ public sealed class AssignedKeyTests : HostFixture
     }
 
     [Fact]
-    public void Default_is_not_lost_without_another_source()
+    public async Task Default_is_not_lost_without_another_source()
     {
+        await WriteAsync("/config", "");
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config");
         while (builder.Configuration.Sources.Count > 1)
             builder.Configuration.Sources.RemoveAt(0);
@@ -118,9 +123,10 @@ public sealed class AssignedKeyTests : HostFixture
         Assert.Equal("default", builder.Configuration[Key]);
     }
 
-    private HostApplicationBuilder WithLocalValue(string? value)
+    private HostApplicationBuilder WithLocalValue(string? value, string environment = "Development")
     {
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config");
+        builder.Environment.EnvironmentName = environment;
         IConfigurationProvider local = ((IConfigurationRoot)builder.Configuration).Providers.First();
         local.Set(Key, value);
         local.Set("Other", "other");

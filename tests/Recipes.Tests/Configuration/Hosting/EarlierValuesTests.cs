@@ -143,7 +143,7 @@ public sealed class EarlierValuesTests : HostFixture
             await ChangeAsync($$"""{"Db":"{{i}}"}""");
         }
 
-        Assert.Equal("""{"Db":"3"}""", string.Concat((await File.ReadAllTextAsync(Fallback)).Where(static c => !char.IsWhiteSpace(c))));
+        Assert.Equal("""{":added::owner":"/configinPRODUCTION","Db":"3"}""", string.Concat((await File.ReadAllTextAsync(Fallback)).Where(static c => !char.IsWhiteSpace(c))));
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class JsonFileComparisonTests : HostFixture
                 if (!await SettleAsync())
                     continue;
 
-                Assert.Equal(_stored, JsonSerializer.Deserialize<Dictionary<string, string?>>(await File.ReadAllTextAsync(Fallback)));
+                Assert.Equal(_stored, new(Saved(), StringComparer.Ordinal));
                 if (read.Length > 0)
                     Assert.Equal(Read(_json!), read);
                 compared++;

@@ -31,11 +31,12 @@ public sealed class OrdinaryHostTests : HostFixture
     }
 
     [Fact]
-    public async Task Keys_read_before_Build_are_named_if_their_stored_value_differs()
+    public async Task In_Development_keys_read_before_Build_are_named_if_their_stored_value_differs()
     {
         foreach (string key in (string[])["ConnectionStrings/Db", "Same", "Unread", "Hosts/0", "Required/More"])
             await WriteAsync($"/config/{key}", "hunter2");
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config");
+        builder.Environment.EnvironmentName = Environments.Development;
         builder.Configuration["Same"] = builder.Configuration["Required:Local"] = "hunter2";
         _ = (builder.Configuration.GetConnectionString("Db"), builder.Configuration["Same"], builder.Configuration["Absent"]);
         _ = (builder.Configuration.GetSection("Hosts").Get<string[]>(), builder.Configuration.GetRequiredSection("Required"));

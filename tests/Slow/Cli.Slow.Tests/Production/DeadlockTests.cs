@@ -36,6 +36,7 @@ public sealed class DeadlockTests : IAsyncDisposable
         string released = ReleasedTool.PathOf(ReleasedFiles.Latest);
         await using ApacheServer apache = await ApacheServer.StartAsync();
         Directory.CreateDirectory(_production.Directory.Combine("orders"));
+        await _production.SucceedAsync("create", "-p", "/shop/config", "--server", apache.ConnectionString);
         string[] connection = ["--ConnectionStrings:coordination", $"{apache.ConnectionString}/shop"];
         ProductionApplication first = await _production.StartApplicationAsync("orders", program: null, connection);
         ProductionApplication second = await _production.StartApplicationAsync("orders", program: null, connection);

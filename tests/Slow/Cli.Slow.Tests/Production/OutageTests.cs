@@ -76,9 +76,7 @@ public sealed class OutageTests
         await production.FollowAsync("Start with one server");
         await production.FollowAsync("Add the applications");
         await production.FollowAsync("Deploy them");
-        Dictionary<string, string?> variables = VariablesOf("orders");
-        variables["RuntimeFallbackFile"] = "../state/orders/runtime.json";
-        await using var orders = new PageApplication(production.Directory.Combine("orders"), variables);
+        await using var orders = new PageApplication(production.Directory.Combine("orders"), VariablesOf("orders"));
         await orders.BuildAsync(BeforeRun(Block(Page, "csharp", WebProgram), """
             app.MapGet("/", (IConfiguration values) => $"{values["Rate"]},{values["Old"]},{values["Plan"]}");
             app.MapGet("/upgrade", async (IConfigurationWriter writer) => (await writer.SetAsync("Plan", "gold")).Revision);
@@ -89,7 +87,7 @@ public sealed class OutageTests
         await FollowAsync("--no-wait");
         ProductionApplication running = await orders.StartAsync();
         await running.WaitForAsync("/", "1,1,free");
-        await Eventually.HoldsAsync(() => File.Exists(production.Directory.Combine("state/orders/runtime.json")), () => running.Process.Output);
+        await Eventually.HoldsAsync(() => Directory.GetFiles(production.Directory.Combine("state/orders"), "*.json").Length == 2, () => running.Process.Output);
         await Eventually.HoldsAsync(async () => await Record.ExceptionAsync(() => FollowAsync("config status")) is null, () => running.Process.Output);
         await running.GetAsync("/upgrade");
 

@@ -45,7 +45,7 @@ internal sealed class ThreeHosts(string server) : IAsyncDisposable
     private async Task StartAsync<T>(string name, string connectionString)
         where T : class, new()
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = name });
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = name, EnvironmentName = Environments.Development });
         builder.Configuration["ConnectionStrings:Coordination"] = connectionString;
         builder.Configuration["Coordination:SessionTimeout"] = "00:01:00";
         ICoordinationBuilder coordination = builder.AddCoordination();
