@@ -20,6 +20,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         pending.BeginMulti();
         for (int i = 0; i < records.Length; i++)
         {
+            pending.Quotas.Balance.Operation = i;
             records[i] = failed ? new ErrorTransaction(ErrorCode.RuntimeInconsistency) : PrepareOne(operations[i], pending, caller);
             if (!failed && records[i] is ErrorTransaction)
             {
@@ -31,18 +32,19 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
                 firstGrowing = i;
         }
 
-        if (failed)
-            return new MultiTransaction(records);
-
-        if (pending.Growth.TryKeepMulti())
+        int aboveQuota = pending.Quotas.Balance.End(failed);
+        if (!failed && aboveQuota < 0 && pending.Growth.TryKeepMulti())
         {
             pending.KeepMulti();
             return new MultiTransaction(records);
         }
 
-        pending.RollBackMulti();
-        for (int i = firstGrowing; i < records.Length; i++)
-            records[i] = new ErrorTransaction(i == firstGrowing ? GrowthGuard.RejectionCode : ErrorCode.RuntimeInconsistency);
+        if (!failed)
+            pending.RollBackMulti();
+        if (aboveQuota >= 0)
+            Reject(records, aboveQuota, ErrorCode.QuotaExceeded);
+        else if (!failed)
+            Reject(records, firstGrowing, GrowthGuard.RejectionCode);
         return new MultiTransaction(records);
     }
 
@@ -73,6 +75,12 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
     /// <inheritdoc/>
     public override void WriteReply(in OperationResult result, CommittedState state, ref JuteWriter reply) =>
         new MultiResponse(state.MultiResults).Write(ref reply);
+
+    private static void Reject(TransactionRecord[] records, int index, ErrorCode code)
+    {
+        for (int i = index; i < records.Length; i++)
+            records[i] = new ErrorTransaction(i == index ? code : ErrorCode.RuntimeInconsistency);
+    }
 
     private static IReadOnlyList<MultiOperation> Decode(ref JuteReader request)
     {

@@ -131,7 +131,7 @@ internal sealed class PendingChanges
         if (!AclTable.CanInherit(znode.Acl))
             _acls.Changed(path, Zxid);
         Growth.Delete(path, znode.Data.Length);
-        Quotas.Allowance.Deleted(path, Time);
+        Quotas.Deleted(path, znode.Data.Length);
         Digest -= znode.Digest;
         znode.Digest = 0;
         znode.Exists = false;

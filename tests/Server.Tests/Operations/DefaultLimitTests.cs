@@ -53,6 +53,20 @@ public sealed class DefaultLimitTests
         Assert.Contains("/apps/a is above its default limit", Assert.Single(_server.Trace, static trace => trace.Kind == TraceKind.QuotaExceeded).Detail, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1000, ErrorCode.Ok)]
+    [InlineData(9000, ErrorCode.QuotaExceeded)]
+    public void A_multi_may_replace_a_znode_with_a_smaller_one(int size, ErrorCode expected)
+    {
+        _client.CreateOrFail("/apps/a/old", data: new byte[5000]);
+        Leak("a", 1000);
+
+        IReadOnlyList<MultiResult> results = _client.MultiResults(
+            new(OpCode.Create, "/apps/a/new", new byte[size], Acl.Open), new(OpCode.Delete, "/apps/a/old", Version: -1));
+
+        Assert.Equal(expected, results[0].Error);
+    }
+
     [Fact]
     public void More_memory_lets_the_application_grow_again()
     {

@@ -178,6 +178,58 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    public void Write_that_frees_space_is_allowed_above_a_quota()
+    {
+        Limit("/a", "count=-1,bytes=-1=;byteHardLimit=1;countHardLimit=1");
+        Assert.Equal(ErrorCode.BadVersion, _client.SetData("/a/b", [1, 2, 3], version: 99).Error);
+        Assert.Equal(ErrorCode.Ok, _client.SetData("/a/b", [1, 2, 3]).Error);
+        Assert.Equal(ErrorCode.QuotaExceeded, _client.SetData("/a/b", [1, 2, 3, 4]).Error);
+        Assert.Equal("count=3,bytes=6", Text(Usage));
+    }
+
+    [Theory]
+    [InlineData("set /a/b 1", -1, "count=3,bytes=4")]
+    [InlineData("set /a 5,set /a/b 1", -1, "count=3,bytes=6")]
+    [InlineData("create /a/x 2,delete /a/b/c,delete /a/b", -1, "count=2,bytes=5")]
+    [InlineData("delete /a/b/c,create /a/x 0", -1, "count=3,bytes=7")]
+    [InlineData("set /a/b 1,create /other 9", -1, "count=3,bytes=4")]
+    [InlineData("set /a 5,set /a/b 3", 0, "count=3,bytes=7")]
+    [InlineData("set /a/b 0,create /a/x 1", 1, "count=3,bytes=7")]
+    [InlineData("delete /a/b/c,create /a/x 1", 1, "count=3,bytes=7")]
+    [InlineData("delete /spare,create /a/x 0", 1, "count=3,bytes=7")]
+    public void Multi_is_allowed_above_a_quota_unless_it_adds_to_an_exceeded_limit(string operations, int refused, string usage)
+    {
+        _client.CreateOrFail("/spare", data: new byte[100]);
+        Limit("/spare", "count=-1,bytes=-1");
+        Limit("/a", "count=-1,bytes=-1=;byteHardLimit=1;countHardLimit=1");
+
+        List<MultiResult> results = [.. _client.MultiResults([.. operations.Split(',').Select(Parse)])];
+
+        Assert.Equal((refused, usage), (results.FindIndex(static result => result.Error == ErrorCode.QuotaExceeded), Text(Usage)));
+        Assert.Equal(refused < 0 ? 0 : 1, _driver.Replica.State.Quotas.Find("/a")!.Rejected);
+        Assert.Equal(0, _driver.Recover().DigestMismatches);
+
+        static MultiOperation Parse(string text) => text.Split(' ') switch
+        {
+            ["set", var path, [var length]] => new(OpCode.SetData, path, new byte[length - '0'], Version: -1),
+            ["create", var path, [var length]] => new(OpCode.Create, path, new byte[length - '0'], Acl.Open),
+            var delete => new(OpCode.Delete, delete[1], Version: -1),
+        };
+    }
+
+    /// <summary>Partitioners, also those of earlier releases, learn in this way that a released lock would not be admitted again.</summary>
+    [Theory]
+    [InlineData(1, ErrorCode.QuotaExceeded, ErrorCode.RuntimeInconsistency)]
+    [InlineData(7, ErrorCode.Ok, ErrorCode.BadVersion)]
+    public void Multi_that_cannot_commit_reports_an_exceeded_quota_as_Apache_does(int limit, ErrorCode set, ErrorCode check)
+    {
+        Limit("/a", FormattableString.Invariant($"count=-1,bytes=-1=;byteHardLimit={limit}"));
+        IReadOnlyList<MultiResult> results = _client.MultiResults(
+            new(OpCode.SetData, "/a/b", [], Version: -1), new(OpCode.Check, "/a", Version: int.MaxValue));
+        Assert.Equal([set, check], results.Select(result => result.Error));
+    }
+
+    [Fact]
     public void Only_the_quota_of_the_nearest_ancestor_applies()
     {
         Limit("/a", "count=-1,bytes=-1");

@@ -200,11 +200,19 @@ internal sealed class Model(SimulatedCluster cluster)
 
         var outcomes = new Outcome[parts.Length];
         int failed = -1;
+        Tree.Quotas?.BeginMulti();
         for (int i = 0; i < parts.Length; i++)
         {
             outcomes[i] = failed >= 0 ? new Outcome(ErrorCode.RuntimeInconsistency) : CarryOut(request.Session, zxid, time, parts[i], i);
             if (failed < 0 && outcomes[i].Error != ErrorCode.Ok)
                 failed = i;
+        }
+
+        if (Tree.Quotas?.EndMulti(failed >= 0) is >= 0 and int refused)
+        {
+            failed = refused;
+            for (int i = refused; i < parts.Length; i++)
+                outcomes[i] = new Outcome(i == refused ? ErrorCode.QuotaExceeded : ErrorCode.RuntimeInconsistency);
         }
 
         if (failed >= 0)

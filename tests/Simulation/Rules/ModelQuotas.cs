@@ -18,6 +18,8 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     private readonly Dictionary<string, (int Count, long Bytes)> _subtrees = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _followed = new(StringComparer.Ordinal);
     private readonly Dictionary<long, long> _checkedAt = [];
+    private readonly List<(int Part, string Path, int Count, int Bytes)> _writes = [];
+    private Dictionary<string, (int Count, long Bytes)>? _beforeMulti;
     private long _from;
     private int _refused;
 
@@ -61,11 +63,39 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         _refused = parts.ToList().FindIndex(static part => part is ErrorTransaction { Code: ErrorCode.QuotaExceeded });
     }
 
+    /// <summary>Postpones the checks of the next writes until <see cref="EndMulti"/>.</summary>
+    public void BeginMulti() => _beforeMulti = new(_subtrees, StringComparer.Ordinal);
+
+    /// <summary>Whether a write is rejected at once. One that frees space never is.</summary>
+    public bool Refuses(int part, string path, int count, int bytes)
+    {
+        if (_beforeMulti is null)
+            return Exceeds(part, path, count, Math.Max(0, bytes));
+        _writes.Add((part, path, count, bytes));
+        return false;
+    }
+
+    /// <summary>Returns the first operation that a quota rejects, or -1. A valid multi passes a limit whose usage it does not raise.</summary>
+    public int EndMulti(bool hasFailed)
+    {
+        int refused = -1;
+        foreach ((int part, string path, int count, int bytes) in _writes)
+        {
+            (int Count, long Bytes) before = _beforeMulti!.GetValueOrDefault(SubtreeOf(path)), after = _subtrees.GetValueOrDefault(SubtreeOf(path));
+            if (refused < 0 && Exceeds(part, path, hasFailed || after.Count > before.Count ? count : 0, hasFailed || after.Bytes > before.Bytes ? bytes : 0))
+                refused = part;
+        }
+
+        _writes.Clear();
+        _beforeMulti = null;
+        return refused;
+    }
+
     /// <summary>
     /// Whether a write that adds znodes and bytes exceeds a quota. If the result depends on which tree state the leader saw, the model
     /// accepts the leader's decision.
     /// </summary>
-    public bool Refuses(int part, string path, int count, int bytes)
+    private bool Exceeds(int part, string path, int count, int bytes)
     {
         if (path.StartsWith(Root, StringComparison.Ordinal))
             return false;

@@ -6,6 +6,7 @@ namespace Coordination.Server.Operations;
 /// <summary>
 /// Checks a write against the quota of its path or nearest ancestor. Exceeding an enforced hard limit rejects the write. Any exceeded limit
 /// is reported, at most once a minute per quota. As in Apache, only committed usage counts, so pipelined writes can exceed a limit.
+/// Unlike in Apache, a write that frees space is allowed above a limit.
 /// A <see cref="DefaultLimit"/> also depends on the size of the tree, which includes the writes in flight.
 /// </summary>
 internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChanges pending)
@@ -17,53 +18,83 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
 
     public QuotaAllowance Allowance { get; } = new();
 
+    /// <summary>In a multi, every operation is accepted here, and the balance decides at its end.</summary>
+    public QuotaBalance Balance { get; } = new();
+
     /// <summary>Whether a znode of <c>length</c> bytes may be created.</summary>
     /// <param name="temporary">The znode's kind and ACL if it may use the <see cref="Allowance"/>; otherwise null.</param>
     public bool AllowsCreate(string path, int length, (bool IsContainer, Acl[] Acl)? temporary, ICaller caller)
     {
-        if (!quotas.IsEmpty && !Allows(path, length, 1, temporary, caller))
-            return false;
+        if (!Fits(path, length, 1, temporary, caller))
+            return Balance.Operation is not null;
 
         Allowance.Accepted(path);
         return true;
     }
 
     /// <summary>Whether a znode may be set to <c>length</c> bytes.</summary>
-    public bool AllowsSet(string path, in ZnodeView znode, int length, ICaller caller) =>
-        quotas.IsEmpty || Allows(path, length - znode.DataLength, 0, temporary: null, caller);
-
-    private bool Allows(string path, int bytes, int count, (bool IsContainer, Acl[] Acl)? temporary, ICaller caller)
+    public bool AllowsSet(string path, in ZnodeView znode, int length, ICaller caller)
     {
-        if (quotas.Find(path) is not { } quota
-            || tree.Find(quota.LimitsPath) is not { } limitsAt
-            || tree.Find(quota.UsagePath) is not { } usageAt)
-        {
+        int growth = length - znode.DataLength;
+        if (Balance.Operation is null)
+            return growth <= 0 || Fits(path, growth, 0, temporary: null, caller);
+
+        Fits(path, growth, 0, temporary: null, caller);
+        return true;
+    }
+
+    public void Deleted(string path, int length)
+    {
+        Allowance.Deleted(path, pending.Time);
+        if (Balance.Operation is not null && quotas.Find(path) is { } quota)
+            Balance.Add(quota, -1, -length, QuotaExcess.None);
+    }
+
+    /// <summary>Checks a write, and records the result in the multi's balance or in the quota's count of rejections.</summary>
+    private bool Fits(string path, int bytes, int count, (bool IsContainer, Acl[] Acl)? temporary, ICaller caller)
+    {
+        if (quotas.Find(path) is not { } quota)
             return true;
-        }
+
+        QuotaExcess excess = ExcessOf(quota, path, bytes, count, temporary, caller);
+        if (!pending.Rules.EnforceQuota)
+            return true;
+        if (Balance.Operation is not null)
+            Balance.Add(quota, count, bytes, excess);
+        else if (excess != QuotaExcess.None)
+            quota.Rejected++;
+        return excess == QuotaExcess.None;
+    }
+
+    private QuotaExcess ExcessOf(Quota quota, string path, int bytes, int count, (bool IsContainer, Acl[] Acl)? temporary, ICaller caller)
+    {
+        if (tree.Find(quota.LimitsPath) is not { } limitsAt || tree.Find(quota.UsagePath) is not { } usageAt)
+            return QuotaExcess.None;
 
         QuotaText limits = QuotaText.Read(limitsAt.Data.Span, keepsOthers: false);
         QuotaText usage = QuotaText.Read(usageAt.Data.Span);
         if (!limits.IsDefault)
         {
-            return (count == 0 || IsWithin(quota, "count", "CountLimit", usage.Count + count, limits.Count, limits.CountHardLimit))
-                && (bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit));
+            bool countFits = count == 0 || IsWithin(quota, "count", "CountLimit", usage.Count + count, limits.Count, limits.CountHardLimit);
+            bool bytesFit = bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit);
+            return (countFits ? QuotaExcess.None : QuotaExcess.Count) | (bytesFit ? QuotaExcess.None : QuotaExcess.Bytes);
         }
 
         // Either limit stops all growth. Otherwise an application with too many znodes could fill the rest of the tree with their data.
         bool grows = count > 0 || bytes > 0;
         bool isAbove = usage.Count + count > limits.CountHardLimit || usage.Bytes + bytes > limits.ByteHardLimit;
         if (!grows)
-            return true;
+            return QuotaExcess.None;
         if (!isAbove || !DefaultApplies(quota, usage, caller))
         {
             _bytesAtLimit.Remove(quota);
-            return true;
+            return QuotaExcess.None;
         }
 
         if (count == 0 && pending.Rules.EnforceQuota && ValueMayGrow(quota, usage.Bytes, bytes))
-            return true;
+            return QuotaExcess.None;
         if (temporary is var (isContainer, acl) && pending.Rules.EnforceQuota && TryAllowance(quota, path, bytes, isContainer, acl))
-            return true;
+            return QuotaExcess.None;
 
         if (ShouldReport(quota))
         {
@@ -71,7 +102,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
                 + "two-thirds full. Delete znodes, give the members more memory, or set a quota. See docs/cli/znodes.md#the-default-limit");
         }
 
-        return !Rejects(quota);
+        return QuotaExcess.Count | QuotaExcess.Bytes;
     }
 
     private bool DefaultApplies(Quota quota, in QuotaText usage, ICaller caller)
@@ -105,7 +136,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
         return Allowance.TryTake(quota, znode, pending.Growth.Limit.ReserveBytes, pending.Time);
     }
 
-    /// <summary>Checks one limit, and returns false if the write must be rejected. A hard limit overrides the soft limit.</summary>
+    /// <summary>Checks one limit, and returns false if it is a hard one and exceeded. A hard limit overrides the soft limit.</summary>
     private bool IsWithin(Quota quota, string what, string limitName, long wanted, long softLimit, long? hardLimit)
     {
         bool isHard = hardLimit > -1;
@@ -115,14 +146,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
 
         if (ShouldReport(quota))
             Report(Invariant($"{quota.Path} [current {what}={wanted}, {(isHard ? "hard" : "soft")}{limitName}={limit}]"));
-        return !isHard || !Rejects(quota);
-    }
-
-    private bool Rejects(Quota quota)
-    {
-        if (pending.Rules.EnforceQuota)
-            quota.Rejected++;
-        return pending.Rules.EnforceQuota;
+        return !isHard;
     }
 
     private bool ShouldReport(Quota quota)

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Differential.Scripts;
 
@@ -80,6 +81,22 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
                 && coordination is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }, { Kind: ObservationKind.End }],
             _ => false,
         };
+
+    /// <summary>
+    /// Whether only Apache's quota rejected a write of a kind that can free space. Whether it does free space depends on the tree, which
+    /// the simulation's model checks.
+    /// </summary>
+    public static bool IsFreeingWrite(List<Observation> apache, List<Observation> coordination) =>
+        apache.Exists(static seen => seen.Request is { Operation: OpCode.SetData or OpCode.Multi } && ExceedsQuota(seen))
+        && coordination.Exists(static seen => seen.Kind == ObservationKind.Reply)
+        && !coordination.Exists(ExceedsQuota);
+
+    private static bool ExceedsQuota(Observation seen) => seen.Kind == ObservationKind.Reply && ResponseFields.ErrorOf(seen) switch
+    {
+        ErrorCode.Ok when seen.Request is { Operation: OpCode.Multi } =>
+            RawReply.Parse(seen.Frame).As<MultiResponse>().Results.Any(static result => result.Error == ErrorCode.QuotaExceeded),
+        var error => error == ErrorCode.QuotaExceeded,
+    };
 
     private static bool HasNullList(ScriptRequest multi) =>
         multi.Parts.Any(static part => part is object?[] { Length: > 5 } record && record[5] is object?[] and [null]);

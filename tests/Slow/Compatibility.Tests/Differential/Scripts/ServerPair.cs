@@ -29,6 +29,9 @@ internal sealed class ServerPair : IAsyncDisposable
     private IdMapping _correspondence = new();
     private int _scripts;
 
+    // Only Coordination's server allows a write that frees space above a quota. The trees then differ, which ends the script.
+    private bool _hasDiverged;
+
     private ServerPair(ApacheServer apache, CoordinationProcess own)
     {
         _apache = apache;
@@ -68,18 +71,21 @@ internal sealed class ServerPair : IAsyncDisposable
     {
         _correspondence = new IdMapping();
         _coordinationClosings.Clear();
+        _hasDiverged = false;
         _apacheSide.Root = _coordinationSide.Root = $"/l{++_scripts:d5}";
         try
         {
             Settle(script);
-            foreach (ScriptStep step in script.Steps)
+            foreach (ScriptStep step in script.Steps.TakeWhile(_ => !_hasDiverged))
                 Do(step);
-            Finish(script.ScriptKind);
+            if (_hasDiverged)
+                Abandon();
+            else
+                Finish(script.ScriptKind);
         }
         catch
         {
-            _apacheSide.Abandon();
-            _coordinationSide.Abandon();
+            Abandon();
             throw;
         }
     }
@@ -91,6 +97,12 @@ internal sealed class ServerPair : IAsyncDisposable
         _coordinationSide.Dispose();
         await _apache.DisposeAsync();
         await _coordination.DisposeAsync();
+    }
+
+    private void Abandon()
+    {
+        _apacheSide.Abandon();
+        _coordinationSide.Abandon();
     }
 
     private void Settle(Script script)
@@ -162,6 +174,9 @@ internal sealed class ServerPair : IAsyncDisposable
 
         List<Observation> fromApache = _apacheSide.Finish(step);
         List<Observation> fromCoordination = _coordinationSide.Finish(step);
+        _hasDiverged = ScriptDifference.IsFreeingWrite(fromApache, fromCoordination);
+        if (_hasDiverged)
+            return fromApache;
         if (!ScriptDifference.IsForgottenConnection(step, fromApache, fromCoordination) && Compare(fromApache, fromCoordination) is { } difference)
             throw new DifferenceException($"{step}\n{difference}\nApache saw\n  {Text(fromApache)}\nwe saw\n  {Text(fromCoordination)}");
         return fromApache;
