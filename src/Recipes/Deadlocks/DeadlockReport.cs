@@ -17,16 +17,17 @@ internal sealed class DeadlockReport
     private readonly SemaphoreSlim _turn = new(1);
     private readonly ConditionalWeakTable<Hold, object> _reported = [];
     private readonly SearchBudget _budget = new();
+    private readonly WarningPace _warnings = new();
     private (LockCycle? Cycle, long FoundAt) _latest;
 
     public async ValueTask<LockCycle?> SearchAtTimeoutAsync(
         RecipeContext context, ContenderQueue queue, Contender waiter, CancellationToken cancellationToken) =>
-        (await SearchAsync(context, queue, waiter, TimeoutDelay, cancellationToken)).Cycle;
+        (await SearchAsync(context, queue, waiter, hasTimedOut: true, cancellationToken)).Cycle;
 
-    /// <summary>Looks for a cycle through a waiter, for at most <paramref name="limit"/>, and logs it. Never fails.</summary>
+    /// <summary>Looks briefly for a cycle through a waiter, and logs it. Never fails.</summary>
     /// <returns>The cycle, if there is one, and whether the answer is final. It is not if the search was skipped or interrupted.</returns>
     public async ValueTask<(LockCycle? Cycle, bool IsFinal)> SearchAsync(
-        RecipeContext context, ContenderQueue queue, Contender waiter, TimeSpan limit, CancellationToken cancellationToken)
+        RecipeContext context, ContenderQueue queue, Contender waiter, bool hasTimedOut, CancellationToken cancellationToken)
     {
         Hold[] holds = waiter.Ticket?.HeldBy(context.Client) ?? [];
         if (holds.Length == 0)
@@ -36,9 +37,13 @@ internal sealed class DeadlockReport
 
         (LockCycle? cycle, bool isFinal) = Array.Exists(holds, hold => queue.Includes(hold.Queue))
             ? (OfOneCaller(queue, waiter), true)
-            : await SearchInTurnAsync(context, waiter, holds, limit, cancellationToken);
-        if (cycle is not null && Array.Find(holds, hold => cycle.Locks.Contains(hold.Queue.Path)) is { } held && _reported.TryAdd(held, this))
-            context.Logger.PossibleDeadlock(cycle.Text, LockCycle.Remedy);
+            : await SearchInTurnAsync(context, waiter, holds, hasTimedOut ? TimeoutDelay : LockCycle.LongWait / 2, cancellationToken);
+        if (cycle is not null && Array.Find(holds, hold => cycle.Locks.Contains(hold.Queue.Path)) is { } held && _reported.TryAdd(held, this)
+            && !_warnings.TryLog(held, cycle, hasTimedOut))
+        {
+            _reported.Remove(held);
+        }
+
         return (cycle, isFinal);
     }
 

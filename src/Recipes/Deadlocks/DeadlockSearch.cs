@@ -78,8 +78,9 @@ internal sealed class DeadlockSearch(ICoordinationClient client, Contender waite
             Znode?[] znodes = await Task.WhenAll(chosen.Select(child => client.TryGetAsync(child, cancellationToken).AsTask()));
             return _queues[path] = QueueRecognition.Describe(znodes.OfType<Znode>());
         }
-        catch (AccessDeniedException)
+        catch (CoordinationException e) when (!RetryRules.IsTransient(e))
         {
+            // A lock that cannot be read, because of its ACL or its size, must not hide a cycle through the others.
             return _queues[path] = [];
         }
     }

@@ -6,15 +6,14 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// A lock that a waiter's caller holds. The waiter lists them in the last word of its data, as in <c>_c_holds=/locks/a@12,/locks/b@15</c>, or
-/// as the field <c>;holds=</c> of its <see cref="WorkMarker"/>.
+/// as the last field <c>;holds=</c> of a marker.
 /// </summary>
 /// <param name="Path">The lock's path, under the waiter's chroot.</param>
 /// <param name="Token">The zxid that created the holder's znode. It identifies the holder under any chroot.</param>
 internal readonly record struct HeldLock(ZnodePath Path, long Token)
 {
-    public const string Word = "_c_holds=";
-    public const string Field = ";holds=";
-
+    private const string Word = "_c_holds=";
+    private const string Field = ";holds=";
     private const int MaxListLength = 700;
 
     public static HeldLock Of(Hold hold) => new(hold.Queue.Path, hold.Contender.ZnodeCzxid);
@@ -33,6 +32,15 @@ internal readonly record struct HeldLock(ZnodePath Path, long Token)
 
         return list?.ToString();
     }
+
+    /// <summary>Appends a list to a contender's data. After a marker, it continues that word, because a reader ignores only one.</summary>
+    public static string AddTo(string data, string list) =>
+        ContenderName.IsProtected(data[(data.LastIndexOf(' ') + 1)..]) ? data + Field + list : $"{data} {Word}{list}";
+
+    /// <summary>Undoes <see cref="AddTo"/>.</summary>
+    public static string RemoveFrom(string data) => ListIn(data) is null
+        ? data
+        : data[..Math.Max(data.LastIndexOf(Field, StringComparison.Ordinal), data.LastIndexOf(' '))];
 
     /// <summary>Returns the list in a contender's data, or null if it has none.</summary>
     public static string? ListIn(string data)

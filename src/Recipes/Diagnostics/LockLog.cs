@@ -35,9 +35,4 @@ internal static partial class LockLog
     public static partial void StillWaiting(
         this ILogger logger, ZnodePath path, TimeSpan waited, string holder, string application, string work, TimeSpan sinceQueued,
         string holderTraceId, long fencingToken);
-
-    [LoggerMessage(3018, LogLevel.Warning,
-        "A quota or a size limit leaves too little space for the lock {Path}. This client therefore does not record a handler's endpoint or its "
-        + "other locks, so deadlocks between callers are not named. Raise the limit, and restart the application.")]
-    public static partial void WaitNotesRefused(this ILogger logger, ZnodePath path, Exception? exception);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -58,13 +59,17 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
         try
         {
             TransactionOutcome outcome = await CreateAsync(contender, write, cancellationToken);
-            if (outcome is { Committed: true, Results: [.., { Stat.Czxid: > 0 and long created }] })
-                contender = contender with { ZnodeCzxid = created };
             if (outcome.Committed)
+            {
+                contender = contender with { ZnodeCzxid = await CzxidAsync(contender, outcome, cancellationToken) };
                 read = Hold.TryBegin(context, readers, contender, policy, RecipeNames.ReadLock, sessionHold);
+            }
             else if (outcome.Error != ErrorCode.NoNode)
+            {
                 throw new CoordinationException(
                     outcome.Error, $"The server rejected the downgrade of {write.HolderPath}: {outcome.Error}.", contender.Path);
+            }
+
             return read ?? throw new SessionLostException(
                 $"Cannot downgrade the write lock {write.HolderPath} because it was lost. Stop the work that it protects.",
                 write.HolderPath);
@@ -76,9 +81,26 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
         }
     }
 
+    /// <summary>Returns the zxid by which a waiter's note names the reader. Apache ZooKeeper leaves it out of the transaction's reply.</summary>
+    private async ValueTask<long> CzxidAsync(Contender reader, TransactionOutcome creation, CancellationToken cancellationToken)
+    {
+        if (creation.Results is [.., { Stat.Czxid: > 0 and long created }])
+            return created;
+
+        try
+        {
+            return (await context.Client.ExistsAsync(reader.Path, cancellationToken))?.Czxid ?? reader.Czxid;
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // The downgrade has succeeded. Only the search for deadlocks needs the zxid.
+            return reader.Czxid;
+        }
+    }
+
     /// <summary>
     /// Creates the reader's znode with the current data of the writer's znode, so that a release request that the holder has not read yet
-    /// is not lost.
+    /// is not lost. The note of the writer's wait is left out.
     /// </summary>
     private async Task<TransactionOutcome> CreateAsync(Contender reader, Hold write, CancellationToken cancellationToken)
     {
@@ -96,7 +118,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
 
             // The writer's data has changed, so retry with the new data. If its znode is gone, the retry fails with NoNode.
             if (await context.Client.TryGetAsync(writer, cancellationToken) is { } present)
-                (data, version) = (present.Data, present.Stat.Version);
+                (data, version) = (Encoding.UTF8.GetBytes(HeldLock.RemoveFrom(Encoding.UTF8.GetString(present.Data.Span))), present.Stat.Version);
         }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class ClientState
 
     public DeadlockReport Deadlocks { get; } = new();
 
-    public WaitNotesSwitch WaitNotes { get; } = new();
+    public WaitNotes WaitNotes { get; } = new();
 
     public Dictionary<ZnodePath, UpdateQueue> UpdateQueues { get; } = [];
 

@@ -24,12 +24,11 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
     /// <summary>
     /// Returns the identity as znode data, with the trace context if traced. Never null, because Java clients fail on null data.
     /// </summary>
-    public ReadOnlyMemory<byte> Data(
-        Activity? activity, WorkMarker? work = null, TimeSpan timeout = default, TimeSpan? maximumHoldTime = null, string? heldLocks = null)
+    public ReadOnlyMemory<byte> Data(Activity? activity, WorkMarker? work = null, TimeSpan timeout = default, TimeSpan? maximumHoldTime = null)
     {
         string? traceParent = traced && activity is { IdFormat: ActivityIdFormat.W3C, Recorded: true } ? activity.Id : null;
         WorkMarker? marker = NamesWork ? work : null;
-        if (traceParent is null && marker is null && heldLocks is null)
+        if (traceParent is null && marker is null)
             return _plain;
 
         var words = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
@@ -44,12 +43,6 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
         {
             words.AppendLiteral(" ");
             marker.WriteTo(ref words, timeout, maximumHoldTime);
-        }
-
-        if (heldLocks is not null)
-        {
-            words.AppendLiteral(marker is null ? " " + HeldLock.Word : HeldLock.Field);
-            words.AppendLiteral(heldLocks);
         }
 
         byte[] data = new byte[Encoding.UTF8.GetByteCount(words.Text)];
@@ -69,6 +62,9 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
         char separator = WorkMarker.EndsData(data.Span) ? ';' : ' ';
         return (byte[])[.. data.Span, .. Encoding.UTF8.GetBytes($"{separator}{MarkPrefix}{Guid.NewGuid():D}")];
     }
+
+    /// <summary>Returns the unique marker of data that <see cref="Mark"/> has returned.</summary>
+    public static ReadOnlyMemory<byte> MarkOf(ReadOnlyMemory<byte> data) => data[(data.Span.LastIndexOfAny(" ;"u8) + 1)..];
 
     /// <summary>Parses a contender's data into the owner's identity and the <c>traceparent</c>, if there is one.</summary>
     public static (string Identity, string? TraceParent) Read(string text) => Read(text, out _);

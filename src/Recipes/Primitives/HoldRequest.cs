@@ -53,19 +53,18 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         // A reservation, unlike HoldSession, sends no heartbeats that a quorum must confirm. A waiter owns nothing yet, so it needs none.
         using ISessionReservation reservation = context.Client.ReserveSession();
         int failures = 0;
+        bool needsSpace = false;
         while (true)
         {
             QueueArrival arrival;
-            bool areNotesOff = client.WaitNotes.IsOff;
-            WaitNotes notes = default;
+            int notesStamp = client.WaitNotes.Stamp;
             try
             {
+                using IDisposable? space = needsSpace ? await client.WaitNotes.WithdrawAsync(context.Client, cancellationToken) : null;
                 using EntryWindow.Slot? slot = await client.Admission.TakeSlotAsync(call, permit);
                 if (slot is null)
                     return null;
-                if (identity.NamesWork)
-                    notes = client.WaitNotes.NotesFor(call);
-                using QueueEntrance entrance = Queue.Approach(DataOf(call, notes));
+                using QueueEntrance entrance = Queue.Approach(DataOf(call));
                 ValueTask<Znode> creating = entrance.CreateAsync(cancellationToken);
                 slot.Sent();
                 arrival = entrance.Arrive(await creating, call);
@@ -80,9 +79,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 await Task.Delay(ShortestDelay * (1 << failures), context.Time, cancellationToken);
                 continue;
             }
-            catch (CoordinationException e) when (!areNotesOff && client.WaitNotes.MayHaveCaused(e, notes))
+            catch (CoordinationException e) when (!needsSpace && client.WaitNotes.MayHaveDisplaced(e, notesStamp))
             {
-                await client.WaitNotes.TurnOffAsync(context, Queue.Path, e).WaitAsync(cancellationToken);
+                needsSpace = true;
                 continue;
             }
             catch (Exception e) when (call.HasEntered && !call.Limit.HasElapsed && (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e)))
@@ -94,9 +93,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 continue;
             }
 
-            failures = 0;
+            (failures, needsSpace) = (0, false);
             string? holder = HolderAtEntry(arrival, call);
-            (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, notes, reservation, call, position, cancellationToken);
+            (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
             if (outcome == WaitOutcome.Canceled)
                 throw new OperationCanceledException(cancellationToken);
             if (outcome == WaitOutcome.Behind && holder is not null)
@@ -112,8 +111,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    private ReadOnlyMemory<byte> DataOf(LockCall call, WaitNotes notes) =>
-        identity.Data(call.Span.Activity, LockScope.CurrentWork ?? notes.Label, call.Limit.Length, MaximumHoldTime, notes.HeldLocks);
+    private ReadOnlyMemory<byte> DataOf(LockCall call) =>
+        identity.Data(call.Span.Activity, identity.NamesWork ? LockScope.CurrentWork ?? WorkLabel.Current : null, call.Limit.Length, MaximumHoldTime);
 
     /// <summary>
     /// Returns the name of a holder that is to blame if it is still there after the timeout, or null. The holder of a semaphore's entry lock
@@ -125,8 +124,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
     /// <summary>Waits until the contender holds, times out, is canceled or is gone. Unless it holds, its znode is deleted.</summary>
     private async ValueTask<(Hold? Hold, WaitOutcome Outcome)> WaitAsync(
-        QueueArrival arrival, WaitNotes notes, ISessionReservation reservation, LockCall call, IProgress<int>? position,
-        CancellationToken cancellationToken)
+        QueueArrival arrival, ISessionReservation reservation, LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
         call.HasEntered = true;
         Entered?.Invoke();
@@ -134,10 +132,11 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         string? firstAtEntry = contender.Waiter?.Queue.First;
         Hold? hold = null;
         IDisposable? sessionHold = null;
+        WaitNote? note = null;
         try
         {
-            using LongWaitWatch? watch = LongWaitWatch.Start(context, Queue, arrival, call.Limit.Length);
-            await ClientState.Of(context.Client).WaitNotes.CheckSpaceAsync(context, contender, notes).WaitAsync(cancellationToken);
+            note = identity.NamesWork ? WaitNote.Start(context, Queue, arrival, call.Limit) : null;
+            using LongWaitWatch? watch = LongWaitWatch.Start(context, Queue, arrival, note, call.Limit.Length);
             WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
                 ? Queue.WaitUntilFirstAsync(arrival, call.Limit, call.Span, cancellationToken)
                 : WaitWithSideWorkAsync(arrival, call, position, cancellationToken));
@@ -167,6 +166,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 Queue.Abandon(contender);
                 sessionHold?.Dispose();
             }
+
+            note?.End(hold);
         }
     }
 

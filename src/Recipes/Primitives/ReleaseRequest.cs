@@ -36,8 +36,6 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         }
     }
 
-    private ReadOnlyMemory<byte> OwnData => ClientState.Of(context.Client).WaitNotes.DataOf(contender);
-
     /// <summary>
     /// Asks a holder to release, and returns false if its znode is already gone. With <c>keepsData</c>, <c>__REVOKE__</c> is prepended to
     /// the holder's data instead of replacing it.
@@ -91,7 +89,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
             context.Logger.ReleaseRequested(contender.Path);
             _ = _asked.CancelAsync();
         }
-        else if (znode.Stat.Version <= _restoredVersion || !znode.Data.Span.SequenceEqual(OwnData.Span))
+        else if (znode.Stat.Version <= _restoredVersion || !znode.Data.Span.SequenceEqual(contender.Data.Span))
         {
             return;
         }
@@ -108,7 +106,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         try
         {
-            await context.Client.TrySetAsync(contender.Path, OwnData, version);
+            await context.Client.TrySetAsync(contender.Path, contender.Data, version);
         }
         catch (Exception)
         {

@@ -109,7 +109,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
             await DeleteOnceAsync(left.Path, left.Stat.Czxid);
     });
 
-    /// <summary>Finds a znode by the marker at the end of its data. Release requests only prepend text, so they keep the marker.</summary>
+    /// <summary>Finds a znode by its unique marker alone, because the rest of its data can change.</summary>
     private async Task<Znode?> FindAsync(ZnodePath path, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         // Sync first, because the connected server may lag behind the one that received the create.
@@ -118,7 +118,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
         {
             if (name.StartsWith(path.Name, StringComparison.Ordinal)
                 && await context.Client.TryGetAsync(path.Parent / name, cancellationToken) is { } znode
-                && znode.Data.Span.EndsWith(data.Span))
+                && znode.Data.Span.IndexOf(ContenderIdentity.MarkOf(data).Span) >= 0)
             {
                 return znode;
             }

@@ -45,7 +45,8 @@ public sealed class DeadlockViewTests
         }
 
         Task UntilQueuedAsync(int count) => Eventually.HoldsAsync(
-            async () => (await tool.Client.CreateCompositeLock(["/locks/a", "/locks/b"]).InspectAsync()).All(queue => queue.Contenders.Count == count),
+            async () => (await tool.Client.CreateCompositeLock(["/locks/a", "/locks/b"]).InspectAsync())
+                .All(queue => queue.Contenders.Count == count && queue.Waiters.All(static waiter => waiter.HeldLocks is not null)),
             static () => "The callers have not queued.");
     }
 }

@@ -68,5 +68,7 @@ public sealed class HandlerLockTests : IAsyncLifetime
     }
 
     private Task UntilWaitedForAsync(string name) =>
-        Eventually.HoldsAsync(async () => (await Others.CreateLock(name).InspectAsync()).Waiters.Any(), () => $"{name} has no waiter.");
+        Eventually.HoldsAsync(
+            async () => (await Others.CreateLock(name).InspectAsync()).Waiters.Any(static waiter => waiter.HeldLocks is not null),
+            () => $"{name} has no waiter that names its locks.");
 }

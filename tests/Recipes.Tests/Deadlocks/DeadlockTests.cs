@@ -55,7 +55,7 @@ public sealed class DeadlockTests : LockCallers
         Task[] calls = [KeepAsync("a", "b"), KeepAsync("b", "a")];
         await Task.WhenAll(UntilQueuedAsync("a", 1), UntilQueuedAsync("b", 1));
         proceed.SetResult();
-        await Task.WhenAll(UntilQueuedAsync("a", 2), UntilQueuedAsync("b", 2));
+        await Task.WhenAll(UntilNotedAsync("a"), UntilNotedAsync("b"));
 
         Clock.Advance(Short);
 
@@ -109,7 +109,7 @@ public sealed class DeadlockTests : LockCallers
         Task nested = NestAsync(Two, "b", "a", Short, proceed.Task);
         await UntilQueuedAsync("b", 1);
         Task<IDistributedCompositeLockHandle> composite = One.CreateCompositeLock("a", "b").AcquireAsync().AsTask();
-        await UntilQueuedAsync("b", 2);
+        await UntilNotedAsync("b");
         proceed.SetResult();
 
         Assert.Contains("holds /locks/a and waits for /locks/b", await TimeOutAsync(nested, "a"), StringComparison.Ordinal);
@@ -140,7 +140,7 @@ public sealed class DeadlockTests : LockCallers
         IDistributedWriteLockHandle writing = await One.CreateReaderWriterLock("a").AcquireWriteLockAsync();
         IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
         Task<IDistributedLockHandle> waiting = One.CreateLock("b").AcquireAsync().AsTask();
-        await UntilQueuedAsync("b", 2);
+        await UntilNotedAsync("b");
         proceed.SetResult();
 
         Assert.Contains("holds /locks/a and waits for /locks/b", await TimeOutAsync(writer, "a"), StringComparison.Ordinal);
@@ -184,7 +184,7 @@ public sealed class DeadlockTests : LockCallers
         await Task.WhenAll(Enumerable.Range(0, 500).SelectMany(_ => (Task[])[QueueAsync("a", "other"), QueueAsync("b", "other")]));
         first.SetResult();
         second.SetResult();
-        await UntilQueuedAsync("a", 502);
+        await Task.WhenAll(UntilQueuedAsync("a", 502), UntilNotedAsync("a"));
 
         Assert.Contains("Possible deadlock", await TimeOutAsync(calls[0], "b", contenders: 502), StringComparison.Ordinal);
         Assert.InRange(Log.DataReads.Count, 4, DeadlockSearch.MaxReads);
@@ -235,7 +235,7 @@ public sealed class DeadlockTests : LockCallers
         await Clock.WaitForTimerAsync(FiveSeconds, SearchBudget.MaxCallers + (changesHands ? 2 : 1));
         await earlier.DisposeAsync();
         proceed.SetResult();
-        await UntilQueuedAsync("a", 2);
+        await UntilNotedAsync("a");
         Clock.Advance(FiveSeconds);
 
         string message = await TimeOutAsync(call, "b", SearchBudget.MaxCallers + 2);

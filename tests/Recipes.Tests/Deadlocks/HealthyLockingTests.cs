@@ -116,7 +116,7 @@ public sealed class HealthyLockingTests : LockCallers
         Task second = NestAsync(One, "b", "c", Short);
         await UntilQueuedAsync("c", 2);
         Task first = NestAsync(Two, "a", "b", timeout: null);
-        await UntilQueuedAsync("b", 2);
+        await UntilNotedAsync("b");
         Task queued = NestAsync(One, "a", "b", timeout: null);
         await UntilQueuedAsync("a", 2);
 
@@ -134,7 +134,7 @@ public sealed class HealthyLockingTests : LockCallers
         Task call = NestAsync(One, "a", "b", Short, proceed.Task);
         await UntilQueuedAsync("a", 1);
         Task<IDistributedLockHandle> unawaited = Two.CreateLock("a").AcquireAsync().AsTask();
-        await UntilQueuedAsync("a", 2);
+        await UntilNotedAsync("a");
         await released.DisposeAsync();
         await using IDistributedLockHandle successor = await HoldElsewhereAsync(Two, "b");
         proceed.SetResult();

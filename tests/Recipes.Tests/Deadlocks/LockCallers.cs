@@ -59,6 +59,15 @@ public abstract class LockCallers : IAsyncLifetime
     protected static async Task<IDistributedLockHandle> HoldElsewhereAsync(IDistributedLockProvider locks, string name) =>
         await locks.CreateLock(name).AcquireAsync();
 
+    protected static Task UntilNotedAsync(ICoordinationClient client, string name, int count) => RecipeFixture.UntilAsync(
+        async () =>
+        {
+            IReadOnlyList<string> children = await RecipeFixture.ChildrenAsync(client, $"/locks/{name}");
+            Znode?[] znodes = await Task.WhenAll(children.Select(child => client.TryGetAsync($"/locks/{name}/{child}").AsTask()));
+            return znodes.Count(static znode => HeldLock.ListIn(znode?.ReadText() ?? "") is not null) >= count;
+        },
+        $"{count} contenders of {name} name their locks");
+
     protected IDistributedLockProvider LocksOf(ICoordinationClient client, LockOptions? options = null) =>
         new DistributedLockProvider(new(client, Logger, RecipeMetrics.Shared, Clock), options ?? new());
 
@@ -69,6 +78,9 @@ public abstract class LockCallers : IAsyncLifetime
         RecipeFixture.UntilAsync(() => Messages(id).Length >= count, $"event {id} is logged {count} times");
 
     protected Task UntilQueuedAsync(string name, int count) => RecipeFixture.UntilChildrenAsync(Log.Other, $"/locks/{name}", count);
+
+    /// <summary>Waits until this many contenders of a lock name the locks that their callers hold.</summary>
+    protected Task UntilNotedAsync(string name, int count = 1) => UntilNotedAsync(Log.Other, name, count);
 
     /// <summary>Waits until a call has queued, lets its timeout end, and returns the exception's message.</summary>
     protected async Task<string> TimeOutAsync(Task call, string name, int contenders = 2)
@@ -86,7 +98,7 @@ public abstract class LockCallers : IAsyncLifetime
             NestAsync(caller.Locks, caller.Name, callers[(i + 1) % callers.Length].Name, i == 0 ? timeout : null, proceed.Task))];
         await Task.WhenAll(callers.Select(caller => UntilQueuedAsync(caller.Name, 1)));
         proceed.SetResult();
-        await Task.WhenAll(callers.Select(caller => UntilQueuedAsync(caller.Name, 2)));
+        await Task.WhenAll(callers.Select(caller => UntilNotedAsync(caller.Name)));
         return calls;
     }
 

@@ -9,12 +9,11 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class WorkMarker(LockWorkKind kind, string name)
 {
-    public const string HandlerPrefix = "_c_handler=";
-
     private const int MaxNameLength = 200;
     private const int MaxLabelLength = 280;
     private const string RequestPrefix = "_c_request=";
     private const string StreamPrefix = "_c_stream=";
+    private const string HandlerPrefix = "_c_handler=";
     private const string JobPrefix = "_c_job=";
     private const string TimeoutField = ";timeout=";
     private const string LimitField = ";limit=";
