@@ -23,11 +23,11 @@ public sealed class WaitNotesTests : LockCallers
     {
         await QueueAsync("busy", "holder");
         await using IDistributedLockHandle outer = await One.CreateLock("a b").AcquireAsync();
-        Task custom = LocksOf(Log.Client, new() { Identity = "mine" }).CreateLock("busy").AcquireAsync().AsTask();
+        Task custom = RequestAsync(LocksOf(Log.Client, new() { Identity = "mine" }), "busy");
         await UntilQueuedAsync("busy", 2);
-        Task elsewhere = Two.CreateLock("busy").AcquireAsync().AsTask();
+        Task elsewhere = RequestAsync(Two, "busy");
         await UntilQueuedAsync("busy", 3);
-        Task nested = One.CreateLock("busy").AcquireAsync().AsTask();
+        Task nested = RequestAsync(One, "busy");
 
         await UntilNotedAsync("busy");
 
@@ -77,7 +77,7 @@ public sealed class WaitNotesTests : LockCallers
         using var label = WorkLabel.Enter(static name => new(LockWorkKind.Handler, (string)name), new string('語', 500));
         string[] names = [.. Enumerable.Range(0, 20).Select(static i => new string((char)('a' + i), 100))];
         await using IDistributedCompositeLockHandle all = await One.CreateCompositeLock(names).AcquireAsync();
-        Task call = One.CreateLock("inner").AcquireAsync().AsTask();
+        Task call = RequestAsync(One, "inner");
 
         await UntilNotedAsync("inner");
 
@@ -253,6 +253,8 @@ public sealed class WaitNotesTests : LockCallers
     [InlineData("web/1 _c_holds=a@1,/a@,/a@-1,/a@1@2,/a%00@3,,")]
     [InlineData("web/1 _c_request=GET%20/holds;timeout=5")]
     public void Other_data_names_no_lock(string data) => Assert.Empty(HeldLock.Parse(HeldLock.ListIn(data)));
+
+    private static Task<IDistributedLockHandle> RequestAsync(IDistributedLockProvider locks, string name) => locks.CreateLock(name).AcquireAsync().AsTask();
 
     private static WorkLabel EnterHandler() => WorkLabel.Enter(static name => new(LockWorkKind.Handler, (string)name), "POST /pay");
 
