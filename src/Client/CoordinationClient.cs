@@ -77,6 +77,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <inheritdoc/>
     public int MaxReplySize => _options.MaxReplySize;
 
+    /// <inheritdoc/>
+    public int MaxRequestSize => _options.MaxRequestSize;
+
     /// <summary>Gets the number of guaranteed deletes that are still running in the background.</summary>
     public int PendingGuaranteedDeletes => _metrics.PendingDeletes;
 

@@ -29,6 +29,9 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>Gets the size of the largest response that the client accepts. See <see cref="CoordinationOptions.MaxReplySize"/>.</summary>
     int MaxReplySize => new CoordinationOptions().MaxReplySize;
 
+    /// <summary>Gets the size of the largest request that the client sends, or <see cref="int.MaxValue"/> if a substitute does not say.</summary>
+    int MaxRequestSize => int.MaxValue;
+
     /// <summary>Gets the results of the latest connection attempts, or <see langword="null"/> while the client is connected.</summary>
     string? ConnectionProblem => null;
 

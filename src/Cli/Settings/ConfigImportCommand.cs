@@ -15,6 +15,7 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
 
     private readonly Option<bool> _dryRun = DryRunOption();
     private readonly Option<bool> _replaceShape = ReplaceShapeOption();
+    private readonly MixedShapeOption _mixedShape;
 
     public ConfigImportCommand()
         : base(
@@ -26,6 +27,7 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
         Add(_file);
         Add(_prune);
         Add(_replaceShape);
+        Add(_mixedShape = new(_replaceShape));
         Add(_dryRun);
         AddYesOption();
     }
@@ -37,7 +39,10 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
         StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
         if (!call.Get(_prune))
             SettingStore.RequireValid(stored.Snapshot);
+        ConfigurationValues content = file.ContentFor(stored);
         ConfigurationPlan plan = stored.PlanImport(file.Text, call.Get(_prune));
+        if (call.Get(_mixedShape))
+            plan = plan.AllowMixedShape();
         if (call.Get(_replaceShape))
             plan = call.Get(_dryRun) ? plan.ReplaceShape() : await ReplaceShapeAsync(call, plan, cancellationToken);
 
@@ -50,7 +55,7 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
                 $"Remove {Formats.Count(removed.Length, "key")} under {stored.Root} ({ZnodeOptions.Some(removed)})?", cancellationToken);
         }
 
-        int kept = stored.Snapshot.Values.Keys.Count(key => !file.Values.ContainsKey(key)) - removed.Length;
+        int kept = stored.Snapshot.Values.Keys.Count(key => !content.Keys.ContainsKey(key)) - removed.Length;
         if (kept > 0 && !call.Json)
             call.Output.Note($"Kept {Formats.Count(kept, "key")} that the file does not have. To remove such keys, pass --prune.");
         return call.Get(_dryRun) ? await PreviewAsync(call, store, plan, cancellationToken) : await CommitAsync(call, store, plan, cancellationToken);

@@ -3,6 +3,7 @@ using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Cli.Settings;
 
@@ -26,6 +27,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
     };
 
     private readonly Option<bool> _replaceShape = ReplaceShapeOption();
+    private readonly MixedShapeOption _mixedShape;
 
     public ConfigSetCommand()
         : base(
@@ -42,6 +44,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         Add(_null);
         Add(_section);
         Add(_replaceShape);
+        Add(_mixedShape = new(_replaceShape));
         AddYesOption();
     }
 
@@ -69,7 +72,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         SettingStore store = await OpenForChangeAsync(call, isDryRun: false, cancellationToken);
         if (key is ['/', ..])
             call.Output.Warning($"'{key}' is used as a key under {store.Source.Root}. To choose a path, use --root.");
-        if (section is null && !call.Get(_replaceShape))
+        if (section is null && !call.Get(_replaceShape) && !call.Get(_mixedShape))
             return await WriteAsync(call, store, message => SetAsync(call, store, key, value, message, cancellationToken), cancellationToken);
 
         ConfigurationPlan plan = section is null
@@ -77,7 +80,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             : await PlanAsync(call, store, section, cancellationToken);
         if (call.Get(_replaceShape))
             plan = await ReplaceShapeAsync(call, plan, cancellationToken);
-        return await CommitAsync(call, store, plan, cancellationToken);
+        return await CommitAsync(call, store, call.Get(_mixedShape) ? plan.AllowMixedShape() : plan, cancellationToken);
     }
 
     private static ConfigurationPlan PlanValue(Invocation call, StoredConfiguration stored, string key, string? value)
@@ -98,12 +101,14 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
     {
         StoredConfiguration stored = await store.ReadStoredAsync(cancellationToken);
         SettingStore.RequireValid(stored.Snapshot);
-        ConfigurationPlan plan = stored.PlanSetSection(section.Key, section.Values);
-        WarnOfLookalike(call, stored, section.Values.Keys.First());
+        ConfigurationValues content = section.Document.ContentFor(stored);
+        ConfigurationPlan plan = stored.PlanSetSection(section.Key, content.Keys, content.Lists);
+        WarnOfLookalike(call, stored, content.Keys.Keys.Min(ConfigurationKeyComparer.Instance)!);
         try
         {
             // Warn before the confirmation, unless the plan is not final yet.
-            IReadOnlyList<string> warnings = await store.Writer.CheckAsync(plan, cancellationToken);
+            bool mayMix = call.Get(_replaceShape) || call.Get(_mixedShape);
+            IReadOnlyList<string> warnings = await store.Writer.CheckAsync(mayMix ? plan.AllowMixedShape() : plan, cancellationToken);
             if (!call.Get(_replaceShape))
                 store.Warn(warnings);
         }
@@ -131,6 +136,12 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         catch (ArgumentException e)
         {
             throw CliException.Usage(e.Message, e);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.BadArguments)
+        {
+            // A JSON list in place of a stored one needs --section, and not the options that the refusal names.
+            WarnOfSlips(call, await store.ReadStoredAsync(cancellationToken), key, value);
+            throw;
         }
         catch (InvalidDataException)
         {

@@ -29,6 +29,7 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
 
         try
         {
+            RequestRoom.Require(stored, [new(key, text)]);
             return new(target, key, stored.PlanSet(key, text));
         }
         catch (ArgumentException e)

@@ -43,9 +43,10 @@ internal sealed class ZnodeEditor(
             };
         }
 
-        string? before = change.Version is not null && await client.TryGetAsync(change.Path, cancellationToken) is { } znode
-            ? StoredValue.From(znode.Data).Text
-            : null;
+        Znode? znode = change.Version is null ? null : await client.TryGetAsync(change.Path, cancellationToken);
+        var value = StoredValue.From(znode?.Data ?? ReadOnlyMemory<byte>.Empty);
+        RequestRoom.Require(value.Encode(text).Length, client.MaxRequestSize, change.Path);
+        string? before = znode is null ? null : value.Text;
         return new() { ["error"] = FindError(change.Path, before, text), ["warnings"] = Warnings(before, text) };
     }
 
@@ -172,6 +173,7 @@ internal sealed class ZnodeEditor(
         string text = TextOf(change);
         Znode? current = change.Version is null ? null : await ReadUnchangedAsync(change, cancellationToken);
         var value = StoredValue.From(current?.Data ?? ReadOnlyMemory<byte>.Empty);
+        RequestRoom.Require(value.Encode(text).Length, client.MaxRequestSize, change.Path);
         Refuse(value.Text is null
             ? "The current value is binary, so the dashboard does not replace it with text."
             : FindError(change.Path, current is null ? null : value.Text, text));

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
@@ -30,6 +31,9 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
 
     /// <summary>The znodes that map to each key, in order of precedence. The last one supplies the value.</summary>
     private readonly Dictionary<string, List<Supplier>> _suppliers = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The entries of each root after the first. Their whole lists end those of the earlier roots.</summary>
+    private readonly ConfigurationValues[] _overriding = [.. roots.Skip(1).Select(static _ => ConfigurationValues.Empty)];
 
     public ConfigurationValues Values { get; private set; } = ConfigurationValues.Empty;
 
@@ -66,6 +70,8 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         // Process deleted znodes first, so that a rename that changes only the case is not reported as a duplicate key.
         foreach (ZnodePath path in affected.OrderBy(_znodes.ContainsKey))
             Update(path);
+        if (affected.Count > 0 && _overriding.Length > 0 && _suppliers.Count > Values.Keys.Count)
+            DropOverriddenElements();
         if (layout == ConfigurationLayout.JsonDocument && !hadChildren && _childCounts.ContainsKey(roots[0]))
             warn($"The children of {roots[0]} are ignored by the JsonDocument layout. To read one value per znode, change Layout.");
         return isWritten ? ZnodeChangeKind.Written : affected.Count > 0 ? ZnodeChangeKind.OnlyDeleted : ZnodeChangeKind.None;
@@ -167,7 +173,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         ConfigurationValues next = znode is null
             ? ConfigurationValues.Empty
             : ConfigurationValues.From(Flatten(znode));
-        Touched.UnionWith(next.Keys.Keys.Concat(Values.Keys.Keys));
+        Touched.UnionWith(next.KeysThatDiffer(Values));
         Values = next;
     }
 
@@ -198,7 +204,13 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
                 warn($"The znode {ignored.Path} is ignored because {used.Path} maps to the same key, {used.Key}. Delete one of them.");
         }
 
-        Touched.Add(key);
+        if (root > 0)
+        {
+            ConfigurationValues layer = _overriding[root - 1];
+            _overriding[root - 1] = suppliers.FindLast(supplier => supplier.Root == root) is { } own ? layer.With(key, own.Value) : layer.Without(key);
+        }
+
+        Touched.UnionWith([key, ConfigurationValues.ListMarkedBy(key, value: null) ?? key]);
         if (suppliers is [.., var winner])
         {
             _suppliers[key] = suppliers;
@@ -211,10 +223,27 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         }
     }
 
+    /// <summary>Visits every key, so it runs only if there is a mark or a dropped key. Both have a supplier, but no value.</summary>
+    private void DropOverriddenElements()
+    {
+        foreach (Supplier winner in _suppliers.Values.Select(static suppliers => suppliers[^1]))
+        {
+            bool isDropped = _overriding.Skip(winner.Root).Any(later => later.Drops(winner.Key));
+            if (isDropped != Values.Keys.ContainsKey(winner.Key))
+                continue;
+
+            Touched.Add(winner.Key);
+            Values = isDropped ? Values.Without(winner.Key) : Values.With(winner.Key, winner.Value);
+        }
+    }
+
     private IDictionary<string, string?> Flatten(Znode znode)
     {
-        IDictionary<string, string?> keys = ConfigurationText.Flatten(znode, TextOf(znode));
+        string text = TextOf(znode);
+        IDictionary<string, string?> keys = ConfigurationText.Flatten(znode, text);
         CheckDepth(keys.Keys);
+        foreach ((string list, _) in KeySections.Walk(text).Where(static part => part.Value.ValueKind == JsonValueKind.Array))
+            keys.TryAdd(ConfigurationValues.ListMark + list, null);
         return keys;
     }
 

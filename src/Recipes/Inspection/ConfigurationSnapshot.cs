@@ -12,7 +12,8 @@ public sealed class ConfigurationSnapshot
 {
     /// <summary>
     /// The name of an optional child of each root. In the layouts with one znode per key, it contains a JSON object with the keys that
-    /// cannot have their own znode, such as a key that contains a slash or has a <see langword="null"/> value.
+    /// cannot have their own znode, such as a key that contains a slash or has a <see langword="null"/> value. It also names the lists that
+    /// were stored whole.
     /// </summary>
     public const string ExtraKeysName = ConfigurationKeys.ExtraKeysName;
 
@@ -46,6 +47,9 @@ public sealed class ConfigurationSnapshot
     /// Gets the reason why the provider rejects these znodes and keeps its previous values, or <see langword="null"/> if it accepts them.
     /// </summary>
     public string? Error { get; }
+
+    /// <summary>The keys, and which lists were stored whole.</summary>
+    internal ConfigurationValues Content => _keys.Values;
 
     /// <summary>Computes the keys of the given znodes, without contacting a server.</summary>
     /// <param name="source">The source whose root and layout apply.</param>

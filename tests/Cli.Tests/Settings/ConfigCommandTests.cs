@@ -44,7 +44,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         IConfigurationRoot expected = new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(AwkwardFile))).Build();
 
         _tool.WithInput(AwkwardFile);
-        await ConfigAsync(["import", "-", .. options]);
+        await ConfigAsync(["import", "-", "--allow-mixed-shape", .. options]);
         await AssertAllAgreeAsync();
         _tool.WithInput(AwkwardFile);
         Assert.Empty((await ConfigAsync(["diff", "-", .. options])).Output);
@@ -60,6 +60,8 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         async Task AssertAllAgreeAsync()
         {
             var shown = (await ConfigAsync(["get", "--json", .. options])).Json.Deserialize<Dictionary<string, string?>>()!;
+            Assert.True(shown.Remove("$lists:Hosts"));
+            shown = shown.Where(static pair => !pair.Key.StartsWith("$lists:", StringComparison.Ordinal)).ToDictionary(StringComparer.Ordinal);
             Assert.Equal(Dump(expected), Dump(new ConfigurationBuilder().AddInMemoryCollection(shown).Build()));
             await Eventually.HoldsAsync(() => Dump(application).SequenceEqual(Dump(expected)), () => string.Join('\n', Dump(application)));
         }

@@ -21,7 +21,7 @@ public sealed class ConfigSectionTests : IAsyncLifetime
     public async Task A_list_replaces_the_stored_elements_and_a_single_value_in_one_revision(string layout)
     {
         await ImportAsync(layout);
-        (await RunAsync($"""set Sales:Countries ["DE","FR"] {layout}""")).Expect(ExitCodes.Success, "--section");
+        (await RunAsync($"""set Sales:Countries ["DE","FR"] {layout} --allow-mixed-shape""")).Expect(ExitCodes.Success, "--section");
         Assert.Equal("""["DE","FR"]""", (await RunAsync($"get Sales:Countries {layout}")).Output);
 
         (await RunAsync($"""set sales:countries ["DE","FR"] --section {layout}""")).Expect(ExitCodes.Success, "revision 3");
@@ -76,7 +76,10 @@ public sealed class ConfigSectionTests : IAsyncLifetime
     {
         await ImportAsync();
 
-        Assert.Equal(isSuggested, (await RunAsync($"set {arguments}")).Expect(ExitCodes.Success).Error.Contains("--section", StringComparison.Ordinal));
+        CommandResult result = await RunAsync($"set {arguments}");
+
+        result.Expect(arguments.StartsWith("sales", StringComparison.Ordinal) ? ExitCodes.Rejected : ExitCodes.Success);
+        Assert.Equal(isSuggested, result.Error.Contains("--section", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -70,7 +70,8 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
         switch (_random.Next(6))
         {
             case 0:
-                string[] keys = [.. JsonSerializer.Deserialize<Dictionary<string, string?>>(_states[_states.Count])!.Keys];
+                string[] keys = [.. JsonSerializer.Deserialize<Dictionary<string, string?>>(_states[_states.Count])!.Keys
+                    .Where(static key => !key.StartsWith("$lists:", StringComparison.Ordinal))];
                 if (keys.Length > 0)
                     await ChangeAsync("rm", keys[_random.Next(keys.Length)].Split(':')[0], "--yes");
                 break;
@@ -80,10 +81,10 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
                     [Key()] = _random.GetItems(Values, _random.Next(4)),
                     ["c"] = new { d = Value() },
                 }));
-                await ChangeAsync(["import", "-", .. _random.Next(3) == 0 ? (string[])["--prune", "--yes"] : []]);
+                await ChangeAsync(["import", "-", "--allow-mixed-shape", .. _random.Next(3) == 0 ? (string[])["--prune", "--yes"] : []]);
                 break;
             default:
-                await ChangeAsync("set", Key(), Value() ?? "--null");
+                await ChangeAsync("set", Key(), Value() ?? "--null", "--allow-mixed-shape");
                 break;
         }
     }

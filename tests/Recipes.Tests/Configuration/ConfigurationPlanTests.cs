@@ -9,10 +9,10 @@ public sealed class ConfigurationPlanTests
 {
     [Theory]
     [InlineData("{\n  // VAT\n  \"a\": 1, // percent\n  \"b\": true\n}", "A", "2", "{\n  // VAT\n  \"a\": 2, // percent\n  \"b\": true\n}")]
-    [InlineData("{\r\n\t\"a\": \"1\" // c\r\n}", "b:0", "é", "{\r\n\t\"a\": \"1\", // c\r\n\t\"b\": [\r\n\t  \"é\"\r\n\t]\r\n}")]
+    [InlineData("{\r\n\t\"a\": \"1\" // c\r\n}", "b:0", "é", "{\r\n\t\"a\": \"1\", // c\r\n\t\"b\": {\r\n\t  \"0\": \"é\"\r\n\t}\r\n}")]
     [InlineData("""{"a": "1"}""", "a", "2", """{"a": "2"}""")]
     [InlineData("""{"a": [1, 2,]}""", "a:2", "007", """{"a": [1, 2, "007"]}""")]
-    [InlineData("""{"a": [1]}""", "a:5", "True", """{"a": {"0": 1, "5": true}}""")]
+    [InlineData("""{"a": [1]}""", "a:5", "True", "{\"a\": {\"0\": 1, \"5\": true}, \"$lists\": {\n    \"a\": null\n  }}")]
     [InlineData("""{"a:b": 1 /* , } */}""", "a:b", "x", """{"a:b": "x" /* , } */}""")]
     [InlineData("""{"a": {"b": 1}}""", "a", "x", """{"a": "x","a:b": 1}""")]
     public void Editing_one_key_preserves_the_rest_of_a_JSON_document(string before, string key, string value, string after)

@@ -17,7 +17,8 @@ internal static class SourceConflicts
         where winner is null || ((IConfigurationRoot)configuration).Providers.Count(provider => provider.TryGet(pair.Key, out _)) > 1
         select new ConfigurationWarning(pair.Key, winner is CoordinationConfigurationProvider own && own.IsPreset(pair.Key)
             ? $"'{pair.Key}' has no effect, because the application assigns this key before Build(). Remove the assignment or the stored key."
-            : $"'{pair.Key}' has no effect, because a later source overrides it: {NameOf(winner)}. Remove the key from that source.");
+            : $"'{pair.Key}' has no effect, because a later source overrides it: {NameOf(winner)}. "
+                + (winner is SnapshotProvider later && later.Values.Drops(pair.Key) ? "Add the element to its list." : "Remove the key from that source."));
 
     private static IEnumerable<ConfigurationWarning> ExtendedLists(ConfigurationValues stored, IConfiguration configuration) =>
         from list in stored.Keys.SelectMany(static pair => ListsOf(pair.Key, pair.Value)).Distinct(StringComparer.OrdinalIgnoreCase)
@@ -28,7 +29,7 @@ internal static class SourceConflicts
         select new ConfigurationWarning(
             list,
             $"The list '{list}' also has '{list}:{foreign}' from another source, because .NET merges lists by position. "
-            + $"Remove it there, or set {nameof(CoordinationConfigurationSource.ReplaceLists)} in AddConfiguration.");
+            + (stored.Lists.Contains(list) ? "Remove it there." : "Store the whole list with 'config set --section' or 'config import'."));
 
     /// <summary>Microsoft.FeatureManagement ignores <c>false</c> if a flag has a filter. A filter from a later source is meant to win.</summary>
     private static IEnumerable<ConfigurationWarning> FilteredFlags(IConfigurationProvider own, ConfigurationValues stored, IConfiguration configuration)

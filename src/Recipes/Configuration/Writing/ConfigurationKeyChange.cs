@@ -16,6 +16,7 @@ public enum ConfigurationChangeKind
 }
 
 /// <summary>Describes a difference between two sets of configuration keys.</summary>
+/// <remarks>A list is changed, without values, if it keeps its elements but is stored whole in only one of the sets.</remarks>
 /// <param name="Change">How the key changes.</param>
 /// <param name="Key">The key.</param>
 /// <param name="OldValue">The value before, or <see langword="null"/> if it was null or the key is new.</param>
@@ -53,4 +54,12 @@ public sealed record ConfigurationKeyChange(ConfigurationChangeKind Change, stri
         ConfigurationChangeKind.Changed => "~ ",
         _ => "- ",
     } + Key;
+
+    internal static IReadOnlyList<ConfigurationKeyChange> Between(ConfigurationValues before, ConfigurationValues after)
+    {
+        IReadOnlyList<ConfigurationKeyChange> changes = Between(before.Keys, after.Keys);
+        string[] keys = [.. changes.Select(static change => change.Key)];
+        return [.. changes, .. before.Lists.SymmetricExcept(after.Lists).Except(keys).Except(KeySections.SectionsOf(keys))
+            .Order(ConfigurationKeyComparer.Instance).Select(static list => new ConfigurationKeyChange(ConfigurationChangeKind.Changed, list, null, null))];
+    }
 }

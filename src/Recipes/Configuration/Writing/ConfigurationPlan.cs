@@ -18,7 +18,7 @@ public sealed class ConfigurationPlan
 
     /// <param name="before">The state that the plan is based on.</param>
     /// <param name="desired">The data of every znode after the commit.</param>
-    /// <param name="target">The keys that applications must read from those znodes, or null to accept any keys.</param>
+    /// <param name="target">The keys and list marks that applications must read from those znodes, or null to accept any keys.</param>
     /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
     internal ConfigurationPlan(
         StoredConfiguration before,
@@ -31,13 +31,13 @@ public sealed class ConfigurationPlan
         // If the stored data is already invalid, allow a znode edit whose result is still invalid, so that damaged znodes can be repaired
         // one at a time.
         string? problem = target is null ? (before.Snapshot.Error is null ? After.Error : null)
-            : After.Error ?? ConfigurationKeyChange.Between(target, After.Values)
+            : After.Error ?? ConfigurationKeyChange.Between(target, After.Content.Entries)
                 .Select(static wrong => $"The key '{wrong.Key}' cannot be stored so that applications read it back unchanged.")
                 .FirstOrDefault();
         if (problem is not null)
             throw new CoordinationException(ErrorCode.BadArguments, $"{problem} Nothing was changed.", before.Root);
 
-        Changes = ConfigurationKeyChange.Between(before.Snapshot.Values, After.Values);
+        Changes = ConfigurationKeyChange.Between(before.Snapshot.Content, After.Content);
         Steps = StepsOf(before, desired, [.. guarded]);
     }
 
@@ -81,6 +81,18 @@ public sealed class ConfigurationPlan
 
     /// <summary>The keys that the caller set, including those that already had their value.</summary>
     internal IEnumerable<string> Assigned { get; init; } = [];
+
+    /// <summary>Whether the plan may newly give a key both a value and children.</summary>
+    internal bool MayMixShapes { get; set; }
+
+    /// <summary>Lets the plan give a key both a value and children. A commit otherwise refuses that, because most readers ignore one of the two.</summary>
+    /// <returns>A plan with the same changes.</returns>
+    public ConfigurationPlan AllowMixedShape()
+    {
+        var allowed = (ConfigurationPlan)MemberwiseClone();
+        allowed.MayMixShapes = true;
+        return allowed;
+    }
 
     /// <summary>Extends the plan, so that a value that it sets replaces the key's children, and children replace their section's value.</summary>
     /// <returns>A plan that also removes those keys.</returns>

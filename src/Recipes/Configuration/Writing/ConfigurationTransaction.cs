@@ -50,6 +50,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     /// <summary>Chooses the ACLs, and applies every rule that refuses a change or warns about it. Every writer passes through here.</summary>
     private async Task<(ConfigurationCommit, List<TransactionStep>)> PrepareAsync(CancellationToken cancellationToken)
     {
+        KeyShapes.RequireUnmixed(plan);
         var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
         if (plan.Warning is { } slip)
             _warnings.Add(slip);

@@ -118,7 +118,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
 
     /// <summary>Sets the keys of a JSON document in one transaction. If another client's write conflicts, the writer retries.</summary>
     /// <remarks>Instances, including this one, apply the change shortly after it is stored. To wait for them, use <see cref="ConfigurationRollout"/>.</remarks>
-    /// <param name="json">The document. An array in it replaces the stored array. Other stored keys are kept.</param>
+    /// <param name="json">The document. An array in it replaces the stored list and that of earlier sources. Other stored keys are kept.</param>
     /// <param name="message">A message for the history.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The change.</returns>
@@ -143,7 +143,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
             ConfigurationSnapshot snapshot = await ConfigurationSnapshot.ReadAsync(_client, _source, cancellationToken);
             HistoryHead after = await _history.ReadHeadAsync(cancellationToken);
             if (after.Stat?.Mzxid == head.Stat?.Mzxid)
-                return new(_source, snapshot, after);
+                return new(_source, snapshot, after) { MaxRequestSize = _client.MaxRequestSize };
             head = after;
         }
 
@@ -160,6 +160,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <exception cref="CoordinationException">
     /// Nothing was changed. The code is <see cref="ErrorCode.BadVersion"/> if another client changed a znode that the plan relies on, and
     /// <see cref="ErrorCode.InvalidAcl"/> if a value would get readers that its section, its list element or its old ACL does not admit.
+    /// It is <see cref="ErrorCode.BadArguments"/> if the change is too large, or would newly give a key both a value and children.
     /// </exception>
     public async Task<ConfigurationCommit> CommitAsync(ConfigurationPlan plan, string? message = null, CancellationToken cancellationToken = default)
     {
@@ -206,7 +207,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         return UpdateAsync(
             stored =>
             {
-                foreach (TransactionStep step in commit.Plan.Steps.Where(step => commit.Replaced.ContainsKey(step.Path)))
+                foreach (TransactionStep step in commit.Plan.Steps.Where(step => commit.Replaced.ContainsKey(step.Path) && step.Path != stored.ExtraKeysPath))
                 {
                     Znode? znode = stored.Znodes.GetValueOrDefault(step.Path);
                     if (step.Type == OpCode.Delete ? znode is not null : znode is null || !znode.Data.Span.SequenceEqual(step.Data.Span))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
@@ -20,7 +21,8 @@ internal sealed class JsonEditor
     }
 
     /// <summary>Applies changes to a valid document. They must be sorted by key, so that new array elements arrive in order.</summary>
-    public static string Apply(string document, IEnumerable<ConfigurationKeyChange> changes)
+    /// <param name="lists">The whole lists after the change. Only they are written as arrays, because an array is read as one.</param>
+    public static string Apply(string document, IEnumerable<ConfigurationKeyChange> changes, HashSet<string> lists)
     {
         (string before, JsonPart root, string after) = new JsonPartReader(document).Read();
         var editor = new JsonEditor(root, document.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n");
@@ -30,6 +32,7 @@ internal sealed class JsonEditor
             part.Literal = change.Change == ConfigurationChangeKind.Removed ? null : LiteralOf(change.NewValue, part.Literal is ['"', ..]);
         }
 
+        editor.MarkLists(lists);
         editor.WriteMembers(root, indent: "");
         return $"{before}{editor._text}{after}";
     }
@@ -58,6 +61,30 @@ internal sealed class JsonEditor
         .SelectMany(member => (member.Literal is null ? [] : MembersOf(member, prefix + member.Name + KeySections.Delimiter))
             .Prepend((prefix + member.Name, member)));
 
+    private static bool IsArray(JsonPart part) => part.PrefersArray && (part.Literal is ['[', ..] || (part.Literal is null
+        && MembersOf(part, prefix: "").Index().All(static member => member.Item.Name == member.Index.ToString(CultureInfo.InvariantCulture))));
+
+    /// <summary>Keeps a mark only for a whole list that cannot be an array, for example because an index is missing.</summary>
+    private void MarkLists(HashSet<string> lists)
+    {
+        foreach ((string key, JsonPart part) in _parts)
+        {
+            part.PrefersArray = lists.Contains(key);
+            if (part.PrefersArray)
+                part.Members.Sort(static (x, y) => ConfigurationKeyComparer.Instance.Compare(x.Name, y.Name));
+            part.Literal = part.Literal switch
+            {
+                "\"\"" when part.PrefersArray => "[]",
+                ['[', ..] when !part.PrefersArray => "\"\"",
+                "null" when ConfigurationValues.ListMarkedBy(key, value: null) is not null => null,
+                _ => part.Literal,
+            };
+        }
+
+        foreach (string list in lists.Where(list => !(_parts.GetValueOrDefault(list) is { HasKeys: true } part && IsArray(part))))
+            Find(ConfigurationValues.ListMark + list).Literal = "null";
+    }
+
     private void Index(JsonPart section, string prefix)
     {
         foreach (JsonPart member in section.Members)
@@ -84,8 +111,7 @@ internal sealed class JsonEditor
     private void WriteMembers(JsonPart section, string indent)
     {
         (string Name, JsonPart Part)[] members = [.. MembersOf(section, prefix: "")];
-        bool isArray = section.PrefersArray
-            && members.Index().All(static member => member.Item.Name == member.Index.ToString(CultureInfo.InvariantCulture));
+        bool isArray = IsArray(section);
         string? firstLead = section.Members.Find(static member => member.Lead?.Contains('\n') == true)?.Lead;
         string inner = firstLead is null ? indent + "  " : string.Concat(firstLead[(firstLead.LastIndexOf('\n') + 1)..].TakeWhile(char.IsWhiteSpace));
         bool isOneLine = firstLead is null && section.Closing is not null;

@@ -21,7 +21,7 @@ internal sealed class JsonPart(string name)
     public string After { get; set; } = "";
 
     /// <summary>Whether to write this part as a JSON array if its members are numbered from zero.</summary>
-    public bool PrefersArray { get; set; } = true;
+    public bool PrefersArray { get; set; }
 
     public List<JsonPart> Members { get; } = [];
 

@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 
@@ -28,38 +28,22 @@ internal static class KeySections
         return sections;
     }
 
-    /// <summary>Returns the key of every array in a JSON document that the provider accepts.</summary>
-    public static HashSet<string> ArraysOf(string json)
+    /// <summary>Returns the list elements that contain a key, innermost first.</summary>
+    public static IEnumerable<string> ElementsOf(string key) =>
+        KeyReads.AncestorsOf(key).Prepend(key).Where(static section => IsIndex(ConfigurationPath.GetSectionKey(section)));
+
+    /// <summary>Lists the values, arrays and objects inside a JSON document with their keys, one at a time.</summary>
+    public static IEnumerable<(string Key, JsonElement Value)> Walk(string json)
     {
-        using var document = JsonDocument.Parse(json, new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
-        HashSet<string> arrays = new(StringComparer.OrdinalIgnoreCase);
-        Visit(document.RootElement, key: null);
-        return arrays;
+        using var document = JsonDocument.Parse(Encoding.UTF8.GetBytes(json), new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true });
+        foreach ((string Key, JsonElement Value) part in Under(document.RootElement, prefix: ""))
+            yield return part;
 
-        // Skip the elements of an array, because they are replaced together with the array.
-        void Visit(JsonElement element, string? key)
+        static IEnumerable<(string Key, JsonElement Value)> Under(JsonElement parent, string prefix) => (parent.ValueKind switch
         {
-            if (element.ValueKind == JsonValueKind.Array)
-            {
-                arrays.Add(key!);
-            }
-            else if (element.ValueKind == JsonValueKind.Object)
-            {
-                foreach (JsonProperty member in element.EnumerateObject())
-                    Visit(member.Value, key is null ? member.Name : key + Delimiter + member.Name);
-            }
-        }
-    }
-
-    /// <summary>Whether a key is a numbered element of one of the arrays, or is inside such an element.</summary>
-    public static bool IsInElement(string key, HashSet<string> arrays)
-    {
-        for (; ConfigurationPath.GetParentPath(key) is { } parent; key = parent)
-        {
-            if (arrays.Contains(parent) && uint.TryParse(key.AsSpan(parent.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _))
-                return true;
-        }
-
-        return false;
+            JsonValueKind.Array => parent.EnumerateArray().Select((value, index) => (Key: Invariant($"{prefix}{index}"), Value: value)),
+            JsonValueKind.Object => parent.EnumerateObject().Select(member => (Key: prefix + member.Name, member.Value)),
+            _ => [],
+        }).SelectMany(static child => Under(child.Value, child.Key + Delimiter).Prepend(child));
     }
 }

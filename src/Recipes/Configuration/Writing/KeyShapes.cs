@@ -1,3 +1,5 @@
+using Coordination.Client;
+using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -7,6 +9,20 @@ internal static class KeyShapes
 {
     private const int MaxNamed = 10;
 
+    /// <summary>Throws if a plan newly gives a key both a value and children. Empty values do not count, and Spring's keys often have both.</summary>
+    public static void RequireUnmixed(ConfigurationPlan plan)
+    {
+        if (!plan.MayMixShapes && plan.Before.Source.Layout != ConfigurationLayout.SpringCloud
+            && Describe(MixedIn(plan.After.Values).Except(MixedIn(plan.Before.Snapshot.Values), StringComparer.OrdinalIgnoreCase)) is { } problem)
+        {
+            throw new CoordinationException(
+                ErrorCode.BadArguments, $"Nothing was changed. With this change, {problem} To keep both, pass --allow-mixed-shape.", plan.Before.Root);
+        }
+
+        static IEnumerable<string> MixedIn(IReadOnlyDictionary<string, string?> values) =>
+            KeySections.SectionsOf(values.Keys.Where(key => values[key] is [_, ..])).Where(section => values.GetValueOrDefault(section) is [_, ..]);
+    }
+
     /// <summary>Returns a warning about the keys with both a value and children, at or above those that a plan sets, or null.</summary>
     /// <remarks>Most readers of such a key ignore one of the two.</remarks>
     public static string? WarningOf(ConfigurationPlan plan)
@@ -15,7 +31,12 @@ internal static class KeyShapes
         IReadOnlyDictionary<string, string?> values = plan.After.Values;
         IEnumerable<string> withChildren = assigned.Where(KeySections.SectionsOf(values.Keys).Contains);
         IEnumerable<string> withValue = KeySections.SectionsOf(assigned).Where(section => !string.IsNullOrEmpty(values.GetValueOrDefault(section)));
-        string[] mixed = [.. withChildren.Union(withValue, StringComparer.OrdinalIgnoreCase).Order(StringComparer.OrdinalIgnoreCase)];
+        return Describe(withChildren.Union(withValue, StringComparer.OrdinalIgnoreCase));
+    }
+
+    private static string? Describe(IEnumerable<string> keys)
+    {
+        string[] mixed = [.. keys.Order(StringComparer.OrdinalIgnoreCase)];
         if (mixed.Length == 0)
             return null;
 

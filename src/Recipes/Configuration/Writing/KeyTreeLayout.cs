@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
@@ -10,7 +11,7 @@ internal sealed class KeyTreeLayout
     private readonly StoredConfiguration _layer;
     private readonly ZnodePath _extraKeysPath;
     private readonly Dictionary<ZnodePath, ReadOnlyMemory<byte>> _desired = [];
-    private readonly SortedDictionary<string, string?> _extraKeys = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, string?> _extraKeys = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The znode path of each known section. Paths are case-sensitive, so a new key must reuse its section's casing.</summary>
     private readonly Dictionary<string, ZnodePath> _spellings = new(StringComparer.OrdinalIgnoreCase);
@@ -18,7 +19,7 @@ internal sealed class KeyTreeLayout
     private KeyTreeLayout(StoredConfiguration layer)
     {
         _layer = layer;
-        _extraKeysPath = layer.Root / ConfigurationSnapshot.ExtraKeysName;
+        _extraKeysPath = layer.ExtraKeysPath;
         foreach (ZnodePath path in layer.Znodes.Keys)
             _spellings[path.Value] = path;
     }
@@ -40,14 +41,37 @@ internal sealed class KeyTreeLayout
             layout._extraKeys[key] = "";
 
         if (layout._extraKeys.Count > 0)
-        {
-            IEnumerable<string> members =
-                layout._extraKeys.Select(static pair => $"  {JsonEditor.Quote(pair.Key)}: {JsonEditor.Quote(pair.Value)}");
-            layout._desired[layout._extraKeysPath] = Encoding.UTF8.GetBytes($"{{\n{string.Join(",\n", members)}\n}}\n");
-        }
-
+            layout._desired[layout._extraKeysPath] = Serialize(layout._extraKeys);
         return layout._desired;
     }
+
+    /// <summary>Returns the contents that undo a change, but keep the entries of <c>:extra-keys</c> that have changed since.</summary>
+    /// <param name="left">The configuration after the change.</param>
+    public static Dictionary<ZnodePath, ZnodeContent> KeepLaterEntries(
+        StoredConfiguration stored, Dictionary<ZnodePath, ZnodeContent> replaced, ConfigurationSnapshot left)
+    {
+        ZnodePath path = stored.ExtraKeysPath;
+        if (!replaced.TryGetValue(path, out ZnodeContent? old))
+            return replaced;
+
+        ImmutableDictionary<string, string?> written = EntriesOf(left.Znodes.FirstOrDefault(znode => znode.Path == path)?.Data.ToArray());
+        ImmutableDictionary<string, string?> restored = EntriesOf(old.Data);
+        IReadOnlyList<ConfigurationKeyChange> later = ConfigurationKeyChange.Between(written, EntriesOf(stored.Znodes.GetValueOrDefault(path)?.Data.ToArray()));
+        foreach ((ConfigurationChangeKind change, string key, string? value, string? newValue) in later)
+        {
+            if (restored.TryGetValue(key, out string? before) != (change != ConfigurationChangeKind.Added) || before != value)
+                throw ConfigurationTransaction.Failure(ErrorCode.BadVersion, path);
+            restored = change == ConfigurationChangeKind.Removed ? restored.Remove(key) : restored.SetItem(key, newValue);
+        }
+
+        return later.Count == 0 ? replaced : new(replaced) { [path] = restored.IsEmpty ? ZnodeContent.Missing : old with { Data = Serialize(restored) } };
+
+        ImmutableDictionary<string, string?> EntriesOf(byte[]? data) => stored.SnapshotOf(new() { [path] = data ?? [.. "{}"u8] }).Content.Entries;
+    }
+
+    private static byte[] Serialize(IReadOnlyDictionary<string, string?> entries) => Encoding.UTF8.GetBytes("{\n" + string.Join(",\n", entries
+        .OrderBy(static pair => pair.Key, StringComparer.OrdinalIgnoreCase)
+        .Select(static pair => $"  {JsonEditor.Quote(pair.Key)}: {JsonEditor.Quote(pair.Value)}")) + "\n}\n");
 
     /// <returns>The znode of the key, or null if the key is stored in the <c>:extra-keys</c> znode.</returns>
     private ZnodePath? Place(string key, string? value)

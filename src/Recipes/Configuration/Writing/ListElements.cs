@@ -16,6 +16,7 @@ internal static class ListElements
         StoredConfiguration stored, Dictionary<ZnodePath, ZnodeContent> replaced, ConfigurationSnapshot left, Func<Znode, bool> isUnknown)
     {
         ConfigurationSnapshot now = stored.Snapshot;
+        replaced = KeyTreeLayout.KeepLaterEntries(stored, replaced, left);
         ConfigurationPlan plan = stored.PlanZnodes(replaced);
         string[] keys = [.. now.Values.Keys, .. left.Values.Keys, .. plan.After.Values.Keys];
         HashSet<string> known = KeySections.SectionsOf(keys);

@@ -1,7 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
-using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
@@ -69,7 +68,7 @@ internal static class MovedValues
         IEnumerable<(string Old, string New)> keys =
             from change in plan.Changes
             where !string.IsNullOrEmpty(change.OldValue)
-            from element in ElementsOf(change.Key).Where(moves.ContainsKey).Take(1)
+            from element in KeySections.ElementsOf(change.Key).Where(moves.ContainsKey).Take(1)
             select (change.Key, string.Concat(moves[element], change.Key.AsSpan(element.Length)));
         foreach ((string oldKey, string newKey) in keys.Where(key => written.Contains(key.New)))
         {
@@ -92,20 +91,10 @@ internal static class MovedValues
     }
 
     private static Dictionary<(string Shape, string? Value), string> ElementsByUniqueValue(ConfigurationSnapshot snapshot) => snapshot.Values
-        .Where(static pair => IsRecognizable(pair.Value) && ElementsOf(pair.Key).Any())
+        .Where(static pair => IsRecognizable(pair.Value) && KeySections.ElementsOf(pair.Key).Any())
         .GroupBy(static pair => (ShapeOf(pair.Key), pair.Value))
         .Where(static same => !same.Skip(1).Any())
-        .ToDictionary(static same => same.Key, static same => ElementsOf(same.First().Key).First());
-
-    /// <summary>Returns the list elements that contain a key, innermost first.</summary>
-    private static IEnumerable<string> ElementsOf(string key)
-    {
-        for (string? section = key; section is not null; section = ConfigurationPath.GetParentPath(section))
-        {
-            if (KeySections.IsIndex(ConfigurationPath.GetSectionKey(section)))
-                yield return section;
-        }
-    }
+        .ToDictionary(static same => same.Key, static same => KeySections.ElementsOf(same.First().Key).First());
 
     /// <summary>An equal Boolean in another element is no evidence of a move.</summary>
     private static bool IsRecognizable(string? value) => !string.IsNullOrEmpty(value) && !bool.TryParse(value, out _);

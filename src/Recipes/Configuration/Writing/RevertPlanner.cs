@@ -25,7 +25,7 @@ internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfigur
         {
             if (written.TryGetValue(path, out ZnodeContent? content))
             {
-                if (!Holds(path, content))
+                if (path != stored.ExtraKeysPath && !Holds(path, content))
                     throw Conflict(path, Invariant($"was changed again after revision {change.Number}"));
             }
             else if (gap is not null && !WasLastWrittenAt(path, zxid) && !IsAddedSection(path, old))
@@ -53,7 +53,9 @@ internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfigur
     private IEnumerable<ZnodePath> RivalsOf(string key, ConfigurationPlan plan)
     {
         IReadOnlyList<ZnodePath> current = stored.Snapshot.GetPaths(key);
-        return plan.After.GetPaths(key).Except(current).Any() ? current.Where(path => stored.Contains(path) && !plan.Contents.ContainsKey(path)) : [];
+        IReadOnlyList<ZnodePath> next = plan.After.GetPaths(key);
+        return current.Where(path => next.Except(current).Any() && stored.Contains(path)
+            && (path == stored.ExtraKeysPath ? next.Contains(path) : !plan.Contents.ContainsKey(path)));
     }
 
     private bool Holds(ZnodePath path, ZnodeContent content) => stored.Znodes.TryGetValue(path, out Znode? znode)

@@ -46,6 +46,12 @@ public sealed class StoredConfiguration
 
     internal HistoryHead Head { get; }
 
+    internal int MaxRequestSize { get; init; } = int.MaxValue;
+
+    internal ZnodePath ExtraKeysPath => Root / ConfigurationKeys.ExtraKeysName;
+
+    internal ReadOnlyMemory<byte> Document => Znodes.GetValueOrDefault(Root)?.Data ?? ReadOnlyMemory<byte>.Empty;
+
     /// <summary>Plans to set one key. An existing key keeps its spelling and its znode.</summary>
     /// <param name="key">The key, such as <c>Prices:Vat</c>.</param>
     /// <param name="value">The value.</param>
@@ -62,6 +68,7 @@ public sealed class StoredConfiguration
     }
 
     /// <summary>Plans to replace a section: it gets the given keys, and loses all others.</summary>
+    /// <remarks>Keys that are numbered from 0 are stored as a whole list. So is an empty value for the section itself.</remarks>
     /// <param name="section">The section, such as <c>Sales:Countries</c>. Case does not matter.</param>
     /// <param name="values">The full keys, such as <c>Sales:Countries:0</c>, with their values.</param>
     /// <returns>The plan. Its commit fails if one of the section's stored keys has changed.</returns>
@@ -72,6 +79,16 @@ public sealed class StoredConfiguration
     {
         ArgumentNullException.ThrowIfNull(section);
         ArgumentNullException.ThrowIfNull(values);
+        RequestRoom.Require(this, values);
+        var given = ConfigurationValues.From(values);
+        IEnumerable<string> lists = KeySections.SectionsOf(values.Keys).Append(section).Where(list => KeySections.IsAtOrUnder(list, section)
+            && Enumerable.Range(0, given.ChildrenOf(list).Count()).All(index => given.Has(Invariant($"{list}:{index}"))));
+        return PlanSetSection(section, values, lists);
+    }
+
+    /// <param name="lists">The whole lists among the keys.</param>
+    internal ConfigurationPlan PlanSetSection(string section, IReadOnlyDictionary<string, string?> values, IEnumerable<string> lists)
+    {
         foreach (string key in values.Keys)
         {
             if (ConfigurationKeys.DepthViolation(key) is { } tooDeep)
@@ -83,8 +100,10 @@ public sealed class StoredConfiguration
         // A writer that adds a key rewrites its parent, so guard the znodes of sections too.
         IEnumerable<ZnodePath> guarded = Znodes.Keys.Where(path => Snapshot.GetKey(path) is { } key && IsInside(key))
             .Concat(ValidKeys().Keys.Where(IsInside).SelectMany(Snapshot.GetPaths));
-        ConfigurationPlan plan = Plan(Merge(Copy(ValidKeys().Where(pair => !IsInside(pair.Key))), Copy(values)), [.. values.Keys], document: null, guarded);
-        plan.Warning = KeyShapes.RepeatedNameWarningOf(section, [.. values.Keys]);
+        lists = lists.Concat(Snapshot.Content.Lists.Where(list => !IsInside(list)));
+        ConfigurationPlan plan = Plan(Merge(KeysWithout(section), Copy(values)), [.. values.Keys], document: null, guarded, lists);
+        plan.Warning = KeyShapes.RepeatedNameWarningOf(
+            section, [.. values.Keys.Where(static key => !key.Contains(ConfigurationValues.ListMark, StringComparison.Ordinal))]);
         return plan;
 
         bool IsInside(string key) => KeySections.IsAtOrUnder(key, section);
@@ -97,10 +116,10 @@ public sealed class StoredConfiguration
     public ConfigurationPlan PlanRemove(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return Plan(Copy(ValidKeys().Where(pair => !KeySections.IsAtOrUnder(pair.Key, key))), assigned: [], document: null, guarded: []);
+        return Plan(KeysWithout(key), assigned: [], document: null, guarded: []);
     }
 
-    /// <summary>Plans to apply a JSON document such as <c>appsettings.json</c>. An array in it replaces the stored array.</summary>
+    /// <summary>Plans to apply a JSON document such as <c>appsettings.json</c>. An array in it is stored as a whole list.</summary>
     /// <param name="json">The document. It can have comments and trailing commas.</param>
     /// <param name="prune">Whether to remove all keys that the document does not have. This also replaces data that cannot be read.</param>
     /// <returns>The plan. Its commit fails if one of the document's keys, or with <paramref name="prune"/> any key, has changed.</returns>
@@ -111,22 +130,25 @@ public sealed class StoredConfiguration
     {
         ArgumentNullException.ThrowIfNull(json);
         json = json.TrimStart('\ufeff');
+        RequestRoom.Require(this, json);
         var asDocument = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
         var file = ConfigurationSnapshot.From(asDocument, [new(asDocument.Root, Encoding.UTF8.GetBytes(json), Stat: default)]);
         if (file.Error is { } error)
             throw new ArgumentException(
                 OneLine(error.Replace($"The data of {asDocument.Root}", "The document", StringComparison.Ordinal)), nameof(json));
         if (prune)
-            return Plan(Copy(file.Values), file.Values.Keys, json, Znodes.Keys);
+            return Plan(Copy(file.Values), file.Values.Keys, json, Znodes.Keys, file.Content.Lists);
 
-        HashSet<string> arrays = KeySections.ArraysOf(json);
-        Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !KeySections.IsInElement(pair.Key, arrays)));
+        Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !IsReplaced(pair.Key)));
+        IEnumerable<string> lists = file.Content.Lists.Concat(Snapshot.Content.Lists.Where(list => !IsReplaced(list)));
 
         // Ignore an empty object in the imported document if its section already has keys.
         HashSet<string> sections = KeySections.SectionsOf(kept.Keys);
         sections.ExceptWith(KeySections.SectionsOf(file.Values.Keys).Concat(kept.Keys));
         Dictionary<string, string?> added = Copy(file.Values.Where(pair => !string.IsNullOrEmpty(pair.Value) || !sections.Contains(pair.Key)));
-        return Plan(Merge(kept, added), added.Keys, Snapshot.Values.Count == 0 ? json : null, added.Keys.SelectMany(Snapshot.GetPaths));
+        return Plan(Merge(kept, added), added.Keys, Snapshot.Values.Count == 0 ? json : null, added.Keys.SelectMany(Snapshot.GetPaths), lists);
+
+        bool IsReplaced(string key) => KeySections.ElementsOf(key).Any(element => element.Contains(':') && file.Content.Lists.Contains(KeyReads.ParentOf(element)));
     }
 
     /// <summary>Plans to replace the data of one znode, or to create it with its parents. The data is stored exactly as it is given.</summary>
@@ -135,9 +157,13 @@ public sealed class StoredConfiguration
     /// <returns>The plan.</returns>
     /// <exception cref="ArgumentException">The znode is not part of this configuration.</exception>
     /// <exception cref="CoordinationException">Applications could not read the result.</exception>
-    public ConfigurationPlan PlanSetZnode(ZnodePath path, ReadOnlyMemory<byte> data) => Contains(path)
-        ? PlanZnodes(new() { [path] = new(data.ToArray(), Acl: null) })
-        : throw new ArgumentException(OneLine($"{path} is not part of the configuration under {Root}."), nameof(path));
+    public ConfigurationPlan PlanSetZnode(ZnodePath path, ReadOnlyMemory<byte> data)
+    {
+        if (!Contains(path))
+            throw new ArgumentException(OneLine($"{path} is not part of the configuration under {Root}."), nameof(path));
+        RequestRoom.Require(data.Length, MaxRequestSize, path);
+        return PlanZnodes(new() { [path] = new(data.ToArray(), Acl: null) }, mayMixShapes: false);
+    }
 
     /// <summary>Plans to delete one znode that has no children.</summary>
     /// <param name="path">A znode under the root.</param>
@@ -162,14 +188,15 @@ public sealed class StoredConfiguration
             return plan;
 
         IEnumerable<ZnodePath> guarded = plan.Steps.Select(static step => step.Path).Concat(plan.Assigned.SelectMany(Snapshot.GetPaths));
-        ConfigurationPlan extended = Plan(Copy(plan.After.Values.Where(pair => !keys.Contains(pair.Key))), plan.Assigned, document: null, guarded);
+        ConfigurationPlan extended = Plan(
+            Copy(plan.After.Values.Where(pair => !keys.Contains(pair.Key))), plan.Assigned, document: null, guarded, plan.After.Content.Lists);
         extended.Warning = plan.Warning;
         return extended;
     }
 
     /// <summary>Plans to restore the given znode contents. A znode to be deleted is emptied instead if it still has children.</summary>
-    internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents, IEnumerable<ZnodePath>? guarded = null) =>
-        new(this, DataWith(contents), target: null, guarded ?? []) { Contents = contents };
+    internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents, IEnumerable<ZnodePath>? guarded = null, bool mayMixShapes = true) =>
+        new(this, DataWith(contents), target: null, guarded ?? []) { Contents = contents, MayMixShapes = mayMixShapes };
 
     /// <summary>Returns the keys that applications would read with the given znode contents.</summary>
     internal ConfigurationSnapshot SnapshotWith(Dictionary<ZnodePath, ZnodeContent> contents) => SnapshotOf(DataWith(contents));
@@ -227,32 +254,48 @@ public sealed class StoredConfiguration
         ? throw new InvalidDataException(OneLine($"{error} Running applications keep their previous values."))
         : Snapshot.Values;
 
+    /// <summary>A whole list that loses its last element stays as an empty list, so that the elements of earlier sources do not return.</summary>
+    private Dictionary<string, string?> KeysWithout(string section)
+    {
+        Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !KeySections.IsAtOrUnder(pair.Key, section)));
+        if (KeyReads.AncestorsOf(section).FirstOrDefault(Snapshot.Content.Lists.Contains) is { } list && !kept.Keys.Any(key => KeySections.IsAtOrUnder(key, list)))
+            kept[list] = "";
+        return kept;
+    }
+
     private Dictionary<ZnodePath, ReadOnlyMemory<byte>> CopyData() => Znodes.ToDictionary(static pair => pair.Key, static pair => pair.Value.Data);
 
     /// <param name="target">All keys after the change.</param>
     /// <param name="assigned">The keys that the caller set.</param>
     /// <param name="document">A JSON document that has exactly these keys, if there is one.</param>
     /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
-    private ConfigurationPlan Plan(Dictionary<string, string?> target, IEnumerable<string> assigned, string? document, IEnumerable<ZnodePath> guarded)
+    /// <param name="lists">The whole lists after the change, or null for the stored ones. Those that no longer exist lose their mark.</param>
+    private ConfigurationPlan Plan(
+        Dictionary<string, string?> target, IEnumerable<string> assigned, string? document, IEnumerable<ZnodePath> guarded, IEnumerable<string>? lists = null)
     {
-        IReadOnlyList<ConfigurationKeyChange> changes = ConfigurationKeyChange.Between(Snapshot.Values, target);
+        HashSet<string> sections = KeySections.SectionsOf(target.Keys);
+        HashSet<string> whole = new(
+            (lists ?? Snapshot.Content.Lists).Where(list => sections.Contains(list) || target.GetValueOrDefault(list) is ""), target.Comparer);
+        foreach (string list in whole)
+            target[ConfigurationValues.ListMark + list] = null;
+        IReadOnlyList<ConfigurationKeyChange> changes = ConfigurationKeyChange.Between(Snapshot.Content.Entries, target);
 
         // Removing a key from a root that does not exist must not create the root.
         if (changes.Count == 0 && Snapshot.Error is null && (Snapshot.Znodes.Count > 0 || document is null))
             return new(this) { Assigned = assigned };
 
         Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired =
-            Source.Layout == ConfigurationLayout.JsonDocument ? PlanDocument(changes, document) : KeyTreeLayout.Plan(this, target);
+            Source.Layout == ConfigurationLayout.JsonDocument ? PlanDocument(changes, whole, document) : KeyTreeLayout.Plan(this, target);
         return new(this, desired, target, guarded) { Assigned = assigned };
     }
 
-    private Dictionary<ZnodePath, ReadOnlyMemory<byte>> PlanDocument(IReadOnlyList<ConfigurationKeyChange> changes, string? document)
+    private Dictionary<ZnodePath, ReadOnlyMemory<byte>> PlanDocument(IReadOnlyList<ConfigurationKeyChange> changes, HashSet<string> lists, string? document)
     {
-        ReadOnlyMemory<byte> stored = Znodes.GetValueOrDefault(Root)?.Data ?? ReadOnlyMemory<byte>.Empty;
+        ReadOnlyMemory<byte> stored = Document;
         if (document is null)
         {
             using var reader = new StreamReader(new MemoryStream(ZnodeData.Gunzip(stored).ToArray()));
-            document = JsonEditor.Apply(stored.IsEmpty ? "{}\n" : reader.ReadToEnd(), changes);
+            document = JsonEditor.Apply(stored.IsEmpty ? "{}\n" : reader.ReadToEnd(), changes, lists);
         }
 
         byte[] bytes = Encoding.UTF8.GetBytes(document);

@@ -38,16 +38,18 @@ public sealed class RolloutTruthTests : HostFixture
 
     private readonly ObservedTimeProvider _time = new();
     private readonly Dictionary<string, Change> _stored = new(StringComparer.Ordinal);
+    private bool _storesWholeLists;
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Applied_means_in_effect_and_rejected_means_harmless(bool replaceLists)
+    public async Task Applied_means_in_effect_and_rejected_means_harmless(bool wholeLists)
     {
-        var random = new Random(TestSeed.Value ^ (replaceLists ? 1 : 0));
+        _storesWholeLists = wholeLists;
+        var random = new Random(TestSeed.Value ^ (wholeLists ? 1 : 0));
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.SetAsync("Name", "shop");
-        IHost host = await StartAsync(replaceLists, reports: true);
+        IHost host = await StartAsync(reports: true);
         HashSet<(RolloutState, bool)> outcomes = [];
         try
         {
@@ -61,7 +63,7 @@ public sealed class RolloutTruthTests : HostFixture
                 if (random.Next(4) == 0)
                 {
                     await ((IAsyncDisposable)host).DisposeAsync();
-                    host = await StartAsync(replaceLists, reports: true);
+                    host = await StartAsync(reports: true);
                 }
 
                 Change other = Changes[random.Next(Changes.Length)];
@@ -90,7 +92,7 @@ public sealed class RolloutTruthTests : HostFixture
             if (instance.State == RolloutState.Applied)
                 await AssertInEffectAsync(host, instance);
             else
-                await AssertHarmlessAsync(host, saved, replaceLists);
+                await AssertHarmlessAsync(host, saved);
             return instance.State;
         }
     }
@@ -111,7 +113,10 @@ public sealed class RolloutTruthTests : HostFixture
     }
 
     private Dictionary<string, string?> StoredKeys() =>
-        _stored.Values.SelectMany(static change => change.Keys).Append(new("Name", "shop")).ToDictionary(StringComparer.Ordinal);
+        _stored.Values.SelectMany(static change => change.Keys).Append(new("Name", "shop"))
+            .Concat(_stored.Values.Where(change => _storesWholeLists && change.Value is ['[', ..])
+                .Select(static list => new KeyValuePair<string, string?>(ConfigurationValues.ListMark + list.Key, null)))
+            .ToDictionary(StringComparer.Ordinal);
 
     private async Task AssertInEffectAsync(IHost host, ConfigurationInstance instance)
     {
@@ -127,15 +132,15 @@ public sealed class RolloutTruthTests : HostFixture
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
     }
 
-    private async Task AssertHarmlessAsync(IHost host, Dictionary<string, string?> saved, bool replaceLists)
+    private async Task AssertHarmlessAsync(IHost host, Dictionary<string, string?> saved)
     {
         Assert.Contains(_stored.Values, static change => !change.IsValid);
         Request(host);
         Assert.Equal(HealthStatus.Degraded, await HealthAsync(host));
 
-        using IHost started = await StartAsync(replaceLists, reports: false);
+        using IHost started = await StartAsync(reports: false);
         Request(started);
-        Assert.Equal(StoredKeys(), HostConfiguration.FindIn(ConfigurationOf(started)).Single().Values.Keys.ToDictionary(StringComparer.Ordinal));
+        Assert.Equal(StoredKeys(), HostConfiguration.FindIn(ConfigurationOf(started)).Single().Values.Entries.ToDictionary(StringComparer.Ordinal));
         Assert.Equal(saved, Saved());
     }
 
@@ -151,7 +156,7 @@ public sealed class RolloutTruthTests : HostFixture
         return Assert.Single(await settled);
     }
 
-    private async Task<IHost> StartAsync(bool replaceLists, bool reports)
+    private async Task<IHost> StartAsync(bool reports)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging")).AddFakeLogging();
@@ -160,7 +165,7 @@ public sealed class RolloutTruthTests : HostFixture
         builder.Services.AddCoordination(Server.ConnectionString).UseTestClock()
             .AddConfiguration("/config", source =>
             {
-                (source.FallbackFile, source.ReplaceLists, source.ReportStatus) = (Fallback, replaceLists, reports);
+                (source.FallbackFile, source.ReportStatus) = (Fallback, reports);
                 (source.Time, source.ReloadDelay, source.ConnectTimeout) = (_time, TimeSpan.Zero, Hang.Limit);
             })
             .AddLiveOptions<Live>("Live");
