@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Coordination.Cli.Applications;
 using Coordination.Cli.Znodes;
+using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 using Microsoft.Extensions.Configuration;
 
@@ -48,6 +49,10 @@ internal sealed class ConfigGetCommand : ConfigCommand
             string children = ZnodeOptions.Some([.. found.Keys.Where(other => other.Length > key.Length)]);
             call.Output.Note($"'{key}' also has child keys, which applications may use instead of its value: {children}.");
         }
+
+        // With the marks, an import of this output stores the same lists whole.
+        foreach (string list in snapshot.Content.Lists.Where(list => call.Json && SettingKeys.IsAtOrUnder(list, key)).Order(ConfigurationKeyComparer.Instance))
+            found[ConfigurationValues.ListMark + list] = null;
 
         if (!call.Json && key is not null && found.TryGetValue(key, out string? value))
             call.Output.Value(Encoding.UTF8.GetBytes(value ?? ""));

@@ -7,17 +7,20 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Cli.Settings;
 
 /// <summary>A file such as <c>appsettings.json</c>, with the keys that .NET's JSON provider reads from it.</summary>
-internal sealed record SettingFile(string Text, Dictionary<string, string?> Values)
+/// <param name="Name">What error messages call the text.</param>
+internal sealed record SettingFile(string Text, string Name)
 {
     /// <summary>The file size limit. Even for a UTF-32 file, it is well above what fits into one transaction.</summary>
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private const int MaxKeyCharacters = 4 * MaxBytes;
 
+    /// <summary>The keys. They need far more memory than the text, so a command that stores them calls <see cref="ContentFor"/> first.</summary>
+    public ConfigurationValues Content => field ??= Flatten();
+
     public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken) =>
         Parse(await call.ReadTextAsync(file, MaxBytes, cancellationToken), InputFile.NameOf(file));
 
-    /// <param name="name">What error messages call the text.</param>
     public static SettingFile Parse(string text, string name)
     {
         // Parse here first, so that syntax errors have the same wording as in the other commands.
@@ -27,11 +30,23 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
                 throw CliException.Usage(Invariant($"{name} has keys that are too long: together they exceed {MaxKeyCharacters:N0} characters."));
         }
 
+        return new(text, name);
+    }
+
+    /// <summary>Returns the keys, or throws if they cannot fit into a change of the stored configuration.</summary>
+    public ConfigurationValues ContentFor(StoredConfiguration stored)
+    {
+        RequestRoom.Require(stored, Text);
+        return Content;
+    }
+
+    private ConfigurationValues Flatten()
+    {
         var source = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
-        var parsed = ConfigurationSnapshot.From(source, [new(source.Root, Encoding.UTF8.GetBytes(text), Stat: default)]);
+        var parsed = ConfigurationSnapshot.From(source, [new(source.Root, Encoding.UTF8.GetBytes(Text), Stat: default)]);
         return parsed.Error is { } error
-            ? throw CliException.Usage(error.Replace($"The data of {source.Root}", name, StringComparison.Ordinal))
-            : new(text, new(parsed.Values, StringComparer.OrdinalIgnoreCase));
+            ? throw CliException.Usage(error.Replace($"The data of {source.Root}", Name, StringComparison.Ordinal))
+            : parsed.Content;
     }
 
     /// <summary>Returns the total length of all keys. It can far exceed the file size, because keys repeat their section names.</summary>

@@ -18,6 +18,12 @@ internal static class SettingKeys
 
     public static IEnumerable<string> ToDiff(ConfigurationKeyChange change)
     {
+        if (change is { Change: ConfigurationChangeKind.Changed, OldValue: null, NewValue: null })
+        {
+            yield return $"{change} is a whole list on one side, and single keys on the other";
+            yield break;
+        }
+
         if (change.Change != ConfigurationChangeKind.Added)
             yield return "- " + Format(change.Key, change.OldValue);
         if (change.Change != ConfigurationChangeKind.Removed)

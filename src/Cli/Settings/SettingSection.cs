@@ -4,7 +4,7 @@ using Coordination.Recipes;
 namespace Coordination.Cli.Settings;
 
 /// <summary>A JSON list or object, with the keys that it has as the section <paramref name="Key"/>.</summary>
-internal sealed record SettingSection(string Key, bool IsList, Dictionary<string, string?> Values)
+internal sealed record SettingSection(string Key, bool IsList, SettingFile Document)
 {
     /// <param name="file">The file that the JSON came from, or null for an argument.</param>
     public static SettingSection Parse(string key, string json, string? file)
@@ -21,7 +21,7 @@ internal sealed record SettingSection(string Key, bool IsList, Dictionary<string
                 throw CliException.Usage($"{name} is not a JSON list or object. To store a single value, leave out --section.");
 
             var parsed = SettingFile.Parse($"{{\"{JsonEncodedText.Encode(key)}\": {root.GetRawText()}}}", name);
-            return new(key, root.ValueKind == JsonValueKind.Array, parsed.Values);
+            return new(key, root.ValueKind == JsonValueKind.Array, parsed);
         }
         catch (CliException e) when (file is null && e.InnerException is JsonException)
         {

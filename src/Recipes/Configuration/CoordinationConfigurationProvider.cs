@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
@@ -14,6 +15,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     private readonly DeletionRun _deletions;
     private readonly SourceProgress _progress;
     private readonly FallbackWriter _fallbackWriter;
+    private readonly ListReplacement _lists;
 
     /// <summary>Guards the state and the fallback file. Listeners and setup code never run under it.</summary>
     private readonly Lock _gate = new();
@@ -25,7 +27,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// <summary>The keys that the application set before the first load. Each overrides its stored value until that changes.</summary>
     private volatile ConfigurationValues _preset = ConfigurationValues.Empty;
 
-    public CoordinationConfigurationProvider(CoordinationConfigurationSource source, ConfigurationRegistration registration)
+    public CoordinationConfigurationProvider(CoordinationConfigurationSource source, ConfigurationRegistration registration, IConfigurationRoot? owner = null)
     {
         (Source, Registration, Log, History) = (source, registration, new(source.Root), new(this));
         ZnodePath[] roots = ConfigurationRoots.PathsOf(source);
@@ -34,6 +36,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         _worker = new(Settle, source, Log);
         _deletions = new(source.Time);
         _fallbackWriter = new(source.Time);
+        _lists = new(this, owner);
         _progress = new(_root, roots, source.Layout);
         _loader = new(source, roots, this);
         Values = registration.Immediate?.Values ?? ConfigurationValues.Empty;
@@ -57,9 +60,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public bool IsBlocked => _worker.IsBlocked;
 
-    /// <summary>Null unless stored lists replace those of earlier sources.</summary>
-    public ListReplacement? Lists { get; init; }
-
     /// <summary>The current state, with the keys that the application has set since the last change.</summary>
     public ConfigurationState State => _state with { Values = Values };
 
@@ -73,10 +73,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public override bool TryGet(string key, out string? value)
     {
-        value = null;
-        if (Lists is { IsReadingLocalValues: true })
-            return false;
-
         Registration.EarlyReads?.RecordKey(key);
         Registration.EarlyAssignments?.RecordRead(key);
         bool isStored = base.TryGet(key, out string? stored);
@@ -84,7 +80,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             return true;
 
         value = stored;
-        return isStored || Lists?.Hides(SnapshotScope.ValuesOf(this), key) == true;
+        return isStored || _lists.Hides(key);
     }
 
     public bool IsPreset(string key) => _preset.Keys.ContainsKey(key);
@@ -102,13 +98,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
     {
-        if (Lists is { IsReadingLocalValues: true })
-            return earlierKeys;
-
         Registration.EarlyReads?.RecordSection(parentPath);
         Registration.EarlyAssignments?.ForgetReads();
-        bool isReplaced = parentPath is not null && Lists?.Covers(SnapshotScope.ValuesOf(this), parentPath) == true;
-        return base.GetChildKeys(_preset.ChildrenOf(parentPath).Concat(isReplaced ? [] : earlierKeys), parentPath);
+        return base.GetChildKeys(_preset.ChildrenOf(parentPath).Concat(_lists.Remaining(earlierKeys, parentPath)), parentPath);
     }
 
     /// <summary>Loads the current values. Blocks for at most the connect timeout.</summary>
@@ -156,7 +148,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
             if (next.Failure is { } failure)
                 RecordRejected(failure, byValidate: !next.IsRootLost && _keys.Error is null);
             else
-                RecordAccepted(changed);
+                RecordAccepted(Array.FindAll(changed, key => Values.Keys.ContainsKey(key) || _keys.Values.Keys.ContainsKey(key)));
             bool isChange = next.Failure is null && changed.Length > 0;
             MoveTo(next with { HasChanged = next.HasChanged || (isChange && next.HasStarted) }, notify: isChange);
         }

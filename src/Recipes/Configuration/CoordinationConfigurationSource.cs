@@ -100,13 +100,6 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     public bool ReportStatus { get; set; } = true;
 
     /// <summary>
-    /// Gets or sets a value that indicates whether a stored list replaces the list of an earlier source, such as <c>appsettings.json</c>.
-    /// The default is <see langword="false"/>: .NET merges the lists by index, so the end of a longer local list stays in effect.
-    /// </summary>
-    /// <remarks>A stored empty value clears the list. The source must be added to a <see cref="ConfigurationManager"/>.</remarks>
-    public bool ReplaceLists { get; set; }
-
-    /// <summary>
     /// Gets or sets a value that indicates whether <c>AddConfiguration</c> loads the values before it returns, even in Development. By
     /// default, the first read loads them, except in Development and under a test host, where they are loaded when the host is built.
     /// </summary>
@@ -141,12 +134,10 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
             throw new InvalidOperationException("ReloadDelay must not be negative, and ConnectTimeout must be positive.");
         if (ReloadDelay.Days > 0 || ConnectTimeout.Days > 0)
             throw new InvalidOperationException("ReloadDelay and ConnectTimeout must be shorter than a day. Write 5 seconds as \"00:00:05\".");
-        if (ReplaceLists && builder is not IConfiguration)
-            throw new InvalidOperationException("ReplaceLists must read the other sources. Use builder.Configuration or a ConfigurationManager.");
         if (FallbackFile is not null)
             PrepareFallback(builder);
 
-        var provider = new CoordinationConfigurationProvider(this, Registration) { Lists = ReplaceLists ? new((IConfiguration)builder) : null };
+        var provider = new CoordinationConfigurationProvider(this, Registration, builder as IConfigurationRoot);
         Registration.Providers[provider] = null;
         return provider;
     }

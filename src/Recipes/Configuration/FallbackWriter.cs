@@ -42,7 +42,7 @@ internal sealed class FallbackWriter(TimeProvider time) : IDisposable
         if (_unsaved is not var (file, values))
             return;
 
-        if (file.Write(values.Keys, isRetry) || _isDisposed)
+        if (file.Write(values.Entries, isRetry) || _isDisposed)
         {
             _unsaved = null;
             return;

@@ -24,7 +24,7 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task A_flag_with_a_filter_warns_until_its_shape_is_replaced()
+    public async Task A_flag_with_a_filter_refuses_a_value_until_its_shape_is_replaced()
     {
         const string Off = "set FeatureManagement:Beta false";
         _tool.WithInput("""{"FeatureManagement": {"Beta": {"EnabledFor": [{"Name": "Percentage", "Parameters": {"Value": 100}}]}}}""");
@@ -32,7 +32,8 @@ public sealed class ConfigEffectTests : IAsyncLifetime
         using IHost host = Build(static builder => builder.Services.AddFeatureManagement());
         IFeatureManager flags = host.Services.GetRequiredService<IFeatureManager>();
 
-        (await RunAsync($"{Off} {Wait}")).Expect(ExitCodes.Success, $"'FeatureManagement:Beta' {Mixed}");
+        (await RunAsync($"{Off} {Wait}")).Expect(ExitCodes.Rejected, $"'FeatureManagement:Beta' {Mixed}");
+        (await RunAsync($"{Off} --allow-mixed-shape {Wait}")).Expect(ExitCodes.Success, Mixed);
         (await RunAsync(Off)).Expect(ExitCodes.Success, Mixed);
         Assert.True(await flags.IsEnabledAsync("Beta"));
         Assert.Equal("false", (await RunAsync("get FeatureManagement:Beta")).Expect(ExitCodes.Success, "Beta:EnabledFor:0:Name").Output);
@@ -47,11 +48,11 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     [InlineData("json", "Level", """{"Level": {"Default": "new"}}""", "Level:Default=new")]
     [InlineData("keys", "Level:Default", """{"level": "new"}""", "Level=new")]
     [InlineData("json", "Level:Default", """{"Level": "new"}""", "Level=new")]
-    public async Task An_import_warns_about_the_old_shape_or_replaces_it_in_one_change(string layout, string old, string json, string expected)
+    public async Task An_import_refuses_to_keep_the_old_shape_or_replaces_it_in_one_change(string layout, string old, string json, string expected)
     {
         await SucceedAsync($"set {old} old --layout {layout}", "set Levels 1");
         _tool.WithInput(json);
-        (await RunAsync("import - --dry-run")).Expect(ExitCodes.Success, Mixed);
+        (await RunAsync("import - --dry-run")).Expect(ExitCodes.Rejected, Mixed);
 
         _tool.WithInput(json);
         (await RunAsync("import - --replace-shape --yes")).Expect(ExitCodes.Success, "2 keys under /config in revision 3");
@@ -65,7 +66,8 @@ public sealed class ConfigEffectTests : IAsyncLifetime
         var writer = new ConfigurationWriter(_tool.Client, "/config");
         await writer.ImportAsync("""{"Level": "Debug", "Hosts": [], "Mail": {}}""");
 
-        Assert.Contains($"'Level' {Mixed}", (await writer.SetAsync("Level:Override:System", "Error")).Warning, StringComparison.Ordinal);
+        ConfigurationPlan plan = (await writer.ReadAsync()).PlanSet("Level:Override:System", "Error").AllowMixedShape();
+        Assert.Contains($"'Level' {Mixed}", (await writer.CommitAsync(plan)).Warning, StringComparison.Ordinal);
         Assert.Empty((await writer.ImportAsync("""{"Hosts": ["a"], "Mail": {"Port": 25}}""")).Warnings);
         Assert.Empty((await writer.ImportAsync("""{"Hosts": [], "Mail": {}}""")).Warnings);
     }

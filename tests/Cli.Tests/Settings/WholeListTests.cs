@@ -198,7 +198,7 @@ public sealed class WholeListTests : IAsyncLifetime
         Assert.Equal("""{"A":[3,2],"B":[1],"E":[],"C":[]}""", string.Concat((await TextOfAsync("/config")).Where(static c => c != ' ')));
     }
 
-    private static string ElementsOf(IConfiguration configuration) =>
+    private static string ElementsOf(ConfigurationRoot configuration) =>
         string.Join(' ', configuration.GetSection("L").GetChildren().Select(static element => element.Value));
 
     private async Task<string> TextOfAsync(ZnodePath path) => System.Text.Encoding.UTF8.GetString((await _tool.Client.TryGetAsync(path))!.Data.Span);

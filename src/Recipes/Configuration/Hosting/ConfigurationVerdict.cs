@@ -68,7 +68,6 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         [
             .. ofSetup.Distinct(),
             .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
-            .. provider.Lists?.Warnings(stored) ?? [],
             .. SourceConflicts.Find(provider, stored, guards.Configuration!).Concat(ofBinding)
                 .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
                 .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase),

@@ -15,33 +15,28 @@ public sealed class SourceOptionTests : HostFixture
     [Theory]
     [InlineData("L:0=DE L:1=FR L:2=IT", """{"L":["DE","FR"]}""", "L:0=DE L:1=FR")]
     [InlineData("L:0=DE L:1=FR", """{"l":[]}""", "")]
-    [InlineData("L:0=DE L:1=FR", """{"L":null}""", "")]
-    [InlineData("L:0=DE L:1=FR", """{"L":{"1":"NL"}}""", "L:1=NL")]
+    [InlineData("L:0=DE L:1=FR", """{"L":null}""", "L:0=DE L:1=FR")]
+    [InlineData("L:0=DE L:1=FR", """{"L":{"1":"NL"}}""", "L:0=DE L:1=NL")]
     [InlineData("L:0=DE", """{"M":["NL"]}""", "L:0=DE")]
     [InlineData("L:404=a L:500=b", """{"L":{"404":"c"}}""", "L:404=c L:500=b")]
     [InlineData("L:A=1 L:B:0=2 L:B:1=3", """{"L":{"B":[4]}}""", "L:A=1 L:B:0=4")]
-    [InlineData("L:0:Host=a L:0:Password=p L:0:Tags:0=t L:1:Host=b", """{"L":[{"Host":"c"}]}""", "L:0:Host=c")]
-    public async Task Stored_list_replaces_the_local_list(string local, string stored, string expected)
+    [InlineData("L:0:Host=a L:0:Password=p L:0:Tags:0=t L:1:Host=b", """{"L":[{"Host":"c"}]}""", "L:0:Host=c L:0:Password=p L:0:Tags:0=t")]
+    public async Task Stored_array_ends_the_local_list(string local, string stored, string expected)
     {
         await WriteAsync("/config", stored);
         Dictionary<string, string?> keys = local.Split(' ').Select(static pair => pair.Split('='))
             .ToDictionary(static pair => pair[0], static string? (pair) => pair[1], StringComparer.Ordinal);
-        HostApplicationBuilder builder = Builder(static source => (source.ReplaceLists, source.Layout) = (true, ConfigurationLayout.JsonDocument));
+        HostApplicationBuilder builder = Builder(static source => source.Layout = ConfigurationLayout.JsonDocument);
         builder.Configuration.Sources.Insert(0, new MemoryConfigurationSource { InitialData = keys });
 
         using IHost host = builder.Build();
 
         Assert.Equal(expected, Show(builder.Configuration.GetSection("L").AsEnumerable().Select(static pair => pair.Key)));
         Assert.Equal(expected, Show(keys.Keys));
-        Assert.Equal(keys.ContainsKey("L:0:Password"), Log.Text().Contains("is null instead of its default", StringComparison.Ordinal));
 
         string Show(IEnumerable<string> names) => string.Join(' ', names.Where(key => !string.IsNullOrEmpty(builder.Configuration[key]))
             .Select(key => $"{key}={builder.Configuration[key]}").Order(StringComparer.Ordinal));
     }
-
-    [Fact]
-    public void ReplaceLists_is_refused_where_it_cannot_read_the_other_sources() => Assert.Throws<InvalidOperationException>(
-        () => new CoordinationConfigurationSource { ReplaceLists = true }.Build(new ConfigurationBuilder()));
 
     [Fact]
     public async Task LoadImmediately_supplies_values_before_Build_and_warns_when_one_that_was_read_changes()
