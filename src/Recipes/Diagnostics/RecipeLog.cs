@@ -20,7 +20,7 @@ internal static partial class RecipeLog
     public static partial void ReleaseUnconfirmed(this ILogger logger, ZnodePath path, Exception exception);
 
     [LoggerMessage(3003, LogLevel.Warning,
-        "{Path} has {Count} children that are not part of this recipe, such as '{Name}'. Ignoring them; other clients may not.")]
+        "{Path} has {Count} children that are not part of this recipe, such as '{Name}'. Give each recipe a path of its own.")]
     public static partial void ForeignChildren(this ILogger logger, ZnodePath path, int count, string name);
 
     [LoggerMessage(3004, LogLevel.Warning,
@@ -50,8 +50,8 @@ internal static partial class RecipeLog
     public static partial void BackgroundWorkFailed(this ILogger logger, string subject, Exception exception);
 
     [LoggerMessage(3013, LogLevel.Error,
-        "The contender {Path} uses another naming, so its client and this one can both hold the lock or lead at the same time. {Advice} "
-        + "Old and new instances may not exclude each other either, so stop the old ones before you deploy that change.")]
+        "The contender {Path} uses another naming. If its client arrives later and ignores ours, both hold the lock or lead at the same time. "
+        + "{Advice} Before you deploy that change, upgrade or stop the instances that run a version before 0.11.0.")]
     public static partial void IncompatibleContender(this ILogger logger, ZnodePath path, string advice);
 
     [LoggerMessage(3100, LogLevel.Information, "Became the leader of {Path} as {ParticipantId} with fencing token {FencingToken}.")]

@@ -9,6 +9,9 @@ internal sealed class QueueRecognition
 {
     public const string KazooEntryLockSuffix = "-__lock__";
 
+    private static readonly ContenderFamily[] LockFamilies =
+        [ContenderFamily.Mutex, ContenderFamily.ReaderWriter, ContenderFamily.UnprefixedReaderWriter, ContenderFamily.Kazoo];
+
     private readonly Dictionary<(ZnodePath Parent, ContenderFamily Family), List<Entry>> _groups = [];
     private readonly HashSet<ZnodePath> _kazooEntryLocks = [];
 
@@ -39,13 +42,12 @@ internal sealed class QueueRecognition
     {
         var recognition = new QueueRecognition(znodes);
 
-        // Process semaphores first and kazoo's locks last. A semaphore includes its entry lock, and a Curator lock includes the kazoo
-        // contenders on its path, so those groups must not be reported as separate locks.
+        // Process semaphores first and locks last. A semaphore includes its entry lock, and an election includes the selectors and kazoo's
+        // participants on its path, so those groups must not be reported as separate locks.
         (ZnodePath Parent, ContenderFamily Family)[] keys = [.. recognition._groups.Keys.OrderBy(static key => key.Family switch
         {
             ContenderFamily.Lease or ContenderFamily.KazooLease => 0,
-            ContenderFamily.Mutex => 1,
-            ContenderFamily.Kazoo => 3,
+            ContenderFamily.Latch => 1,
             _ => 2,
         })];
         return
@@ -75,10 +77,21 @@ internal sealed class QueueRecognition
         List<Entry> ordered = InOrder(entries);
         int first = ordered[0].Shape.Sequence;
         int leadingReaders = ordered.TakeWhile(static entry => entry.Shape.Mode == LockMode.Shared).Count();
-        if (kind == RecipeKind.Mutex && ordered.Exists(static entry => entry.Shape.Mode == LockMode.Shared))
-            kind = RecipeKind.ReaderWriterLock;
         return new(path, kind, naming, LockContender.Describe(
             ordered.Select((entry, index) => View(entry, entry.Shape.Mode, index < leadingReaders || entry.Shape.Sequence == first))));
+    }
+
+    /// <summary>Describes a path's contenders of all namings as one lock, because this SDK waits for each of them.</summary>
+    private static LockDescription Lock(ZnodePath path, List<Entry> entries)
+    {
+        int kazoo = entries.Count(static entry => entry.Shape.Family == ContenderFamily.Kazoo);
+        ContenderNaming naming = kazoo == entries.Count ? ContenderNaming.Kazoo
+            : kazoo > 0 ? ContenderNaming.CuratorHonouringKazoo
+            : entries.TrueForAll(static entry => entry.Shape.IsUnprefixed) ? ContenderNaming.Medallion
+            : ContenderNaming.Curator;
+        bool isMutex = entries.TrueForAll(
+            static entry => entry.Shape is { Family: ContenderFamily.Mutex or ContenderFamily.Kazoo, Mode: LockMode.Exclusive });
+        return Queue(path, isMutex ? RecipeKind.Mutex : RecipeKind.ReaderWriterLock, naming, entries);
     }
 
     /// <summary>Describes a semaphore. Its limit is not stored on the server, so the holders must be inferred.</summary>
@@ -117,22 +130,11 @@ internal sealed class QueueRecognition
             ContenderFamily.KazooLease => _kazooEntryLocks.Contains(KazooEntryLockOf(parent))
                 ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooEntryLockOf(parent), ContenderFamily.Kazoo))
                 : null,
-            ContenderFamily.Latch => Queue(parent, RecipeKind.Election, ContenderNaming.Curator, entries),
-            ContenderFamily.Kazoo => Queue(parent, RecipeKind.Mutex, ContenderNaming.Kazoo, entries),
-            ContenderFamily.UnprefixedReaderWriter => Queue(parent, RecipeKind.ReaderWriterLock, ContenderNaming.Medallion, entries),
-            ContenderFamily.Mutex => WithKazoo(parent, RecipeKind.Mutex, entries),
-            _ => WithKazoo(parent, RecipeKind.ReaderWriterLock, entries),
+            ContenderFamily.Latch => Queue(
+                parent, RecipeKind.Election, ContenderNaming.Curator,
+                [.. entries, .. Remove(parent, ContenderFamily.Mutex), .. Remove(parent, ContenderFamily.Kazoo)]),
+            _ => Lock(parent, [.. entries, .. LockFamilies.SelectMany(other => Remove(parent, other))]),
         };
-    }
-
-    private LockDescription WithKazoo(ZnodePath parent, RecipeKind kind, List<Entry> entries)
-    {
-        List<Entry> kazoo = Remove(parent, ContenderFamily.Kazoo);
-        if (kazoo.Count > 0)
-            return Queue(parent, kind, ContenderNaming.CuratorHonouringKazoo, [.. entries, .. kazoo]);
-
-        bool isUnprefixed = entries.TrueForAll(static entry => entry.Shape.IsUnprefixed);
-        return Queue(parent, kind, isUnprefixed ? ContenderNaming.Medallion : ContenderNaming.Curator, entries);
     }
 
     private sealed record Entry(Znode Znode, ContenderShape Shape);

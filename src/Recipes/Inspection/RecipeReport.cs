@@ -45,7 +45,7 @@ public enum RecipeKind
 /// <param name="Kind">The recipe.</param>
 /// <param name="Naming">
 /// How the znodes are named. <see cref="ContenderNaming.CuratorHonouringKazoo"/> means that the path has both Curator's and kazoo's names.
-/// They are reported as one queue, although unmodified Curator and kazoo clients do not wait for each other.
+/// All namings on a path are reported as one queue, although other libraries wait only for their own.
 /// </param>
 /// <param name="Contenders">The holders and waiters, in queue order.</param>
 public sealed record LockDescription(ZnodePath Path, RecipeKind Kind, ContenderNaming Naming, IReadOnlyList<LockContender> Contenders)

@@ -4,7 +4,8 @@ namespace Coordination.Recipes;
 
 /// <summary>Specifies how lock znodes are named, which determines the client libraries that can share the lock.</summary>
 /// <remarks>
-/// All processes that use a path must use compatible naming. Semaphores, elections, job leases and partitions always use Curator's naming.
+/// A lock waits for earlier contenders of every naming, but other libraries wait only for their own.
+/// Semaphores, elections, job leases and partitions always use Curator's naming.
 /// </remarks>
 public enum ContenderNaming
 {
@@ -14,7 +15,7 @@ public enum ContenderNaming
     /// </summary>
     Curator,
 
-    /// <summary>Uses Curator's names, and also waits for the znodes of unmodified kazoo locks.</summary>
+    /// <summary>Uses Curator's names, and does not report the znodes of kazoo's locks as incompatible.</summary>
     /// <remarks>
     /// Mutual exclusion with kazoo requires its locks to wait for Curator's names too (<c>extra_lock_patterns</c>). A Curator client on the
     /// same path still ignores kazoo's znodes.

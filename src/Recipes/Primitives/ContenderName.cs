@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace Coordination.Recipes;
@@ -10,6 +11,13 @@ internal static class ContenderName
 {
     /// <summary>Sequence numbers above this cause a warning, because the server's counter has fewer than ten million values left.</summary>
     public const int SequenceWarning = int.MaxValue - 10_000_000;
+
+    /// <summary>The base name in ZooKeeper's own <c>WriteLock</c>, whose contenders are named <c>x-&lt;session&gt;-0000000042</c>.</summary>
+    public const string WriteLockBase = "-";
+
+    private const int KazooPrefixLength = 32;
+
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
 
     /// <summary>
     /// Whether a name starts with Curator's <c>_c_</c> prefix. Such a child is assumed to be a contender, not another lock's path.
@@ -36,6 +44,27 @@ internal static class ContenderName
         return digits.Length == (negative ? 11 : 10)
             && int.TryParse(digits, negative ? NumberStyles.AllowLeadingSign : NumberStyles.None, CultureInfo.InvariantCulture, out sequence);
     }
+
+    /// <summary>Returns the text before the base name, in a name that <see cref="TryGetSequence"/> has accepted.</summary>
+    public static ReadOnlySpan<char> PrefixOf(string name, string baseName) => name.AsSpan(0, name.LastIndexOf(baseName, StringComparison.Ordinal));
+
+    /// <summary>
+    /// Whether some library writes such a prefix before the base name. The base name must be a separate word, so that
+    /// <c>block-0000000001</c> and <c>thread-0000000001</c> are not mistaken for contenders.
+    /// </summary>
+    public static bool HasKnownPrefix(string name, string baseName)
+    {
+        ReadOnlySpan<char> prefix = PrefixOf(name, baseName);
+        return baseName switch
+        {
+            "read-" or "write-" => prefix.IsEmpty,
+            WriteLockBase => prefix is ['x', '-', .. var session]
+                && long.TryParse(session, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _),
+            _ => prefix.IsEmpty || !char.IsLetter(prefix[^1]) || IsKazooPrefix(prefix),
+        };
+    }
+
+    public static bool IsKazooPrefix(ReadOnlySpan<char> text) => text.Length == KazooPrefixLength && !text.ContainsAnyExcept(HexDigits);
 
     /// <summary>
     /// Subtracts two sequence numbers with serial-number arithmetic, which stays correct when the counter overflows. The result is negative

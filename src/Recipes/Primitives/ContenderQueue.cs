@@ -18,15 +18,18 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>The parent of the contenders. It is created as a container when the first contender enters.</summary>
-    public ZnodePath Path { get; } = path;
+    public ZnodePath Path { get; } = LockName.CheckSize(path);
 
     /// <summary>The path under which the client deletes the empty parents that it created. If null, only the server deletes them.</summary>
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
+    /// <summary>Whether the client refuses to store a value in the parents that it created.</summary>
+    public bool RefusesValuesInParents { get; init; }
+
     /// <summary>The text that precedes the base name (such as <c>lock-</c>) in new znode names. Other client libraries ignore it.</summary>
     public string NamePrefix { get; init; } = "";
 
-    /// <summary>Whether a contender throws instead of becoming a holder while the path has a contender with another naming.</summary>
+    /// <summary>Whether a contender throws instead of waiting for a contender with another naming, or holding beside one.</summary>
     public bool RejectsIncompatible { get; init; }
 
     /// <summary>Whether znode names have no UUID, which means that the same name can occur again.</summary>
@@ -84,6 +87,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                         return await StillExistsAsync(contender, cancellationToken) ? WaitOutcome.First : WaitOutcome.Gone;
                 }
 
+                if (RejectsIncompatible && rules.IsIncompatible(queueView.Place.Nearest!))
+                    await RejectIncompatibleAsync(cancellationToken);
                 reader ??= Observer.NewReader();
                 (bool timedOut, known) = await WaitForBlockerAsync(contender, queueView, reader, limit, acquisition, cancellationToken);
                 if (timedOut)
@@ -118,7 +123,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public void Abandon(Contender contender) => _ = LeaveAsync(contender);
 
     /// <summary>Whether another queue's contenders stand in this queue, as readers do with writers.</summary>
-    public bool Includes(ContenderQueue other) => other.Path == Path && rules.Kinds.Any(known => known.BaseName == other.Kind.BaseName);
+    public bool Includes(ContenderQueue other) => other.Path == Path && rules.Includes(other.Kind);
 
     /// <summary>Whether the contender belongs to the current session and that session is not lost. Ownership requires both.</summary>
     public bool IsOwned(Contender contender)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -11,11 +10,6 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path, QueueRules rules)
 {
-    private const int KazooPrefixLength = 32;
-    private const int SequenceLength = 10;
-
-    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
-
     private HashSet<string>? _nested;
 
     public bool FoundNested => _nested is not null;
@@ -49,14 +43,13 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
     }
 
     /// <summary>
-    /// Whether a child that is named like a contender really is one. It must be ephemeral, or else have a kazoo name and never have had
-    /// children, because kazoo can optionally use persistent znodes as contenders.
+    /// Whether a child that is named like a contender really is one. It must be ephemeral, or else have a kazoo name of the chosen
+    /// naming and never have had children, because kazoo can optionally use persistent znodes as contenders.
     /// </summary>
     public bool IsContender(string name, in ZnodeStat stat) => stat.EphemeralOwner != 0 || (stat.Cversion == 0 && IsKazooName(name));
 
-    private bool IsKazooName(string name) => name.Length > KazooPrefixLength + SequenceLength
-        && !name.AsSpan(0, KazooPrefixLength).ContainsAnyExcept(HexDigits)
-        && rules.Kinds.Any(kind => name.AsSpan(KazooPrefixLength..^SequenceLength).SequenceEqual(kind.BaseName));
+    private bool IsKazooName(string name) => rules.Kinds.Any(kind =>
+        ContenderName.TryGetSequence(name, kind.BaseName, out _) && ContenderName.IsKazooPrefix(ContenderName.PrefixOf(name, kind.BaseName)));
 
     /// <returns>Null if the znode is gone.</returns>
     private async Task<bool?> IsContenderAsync(string name, CancellationToken cancellationToken)

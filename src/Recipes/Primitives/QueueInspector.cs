@@ -32,7 +32,7 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         QueueSnapshot queue = await reader.ListAsync(cancellationToken);
         List<QueueEntry> holders = [.. queue.InOrder().Where(entry => queue.Holds(entry))];
         bool asked = await RequestReleasesAsync(holders, cancellationToken);
-        if (rules.Kinds.Count == 1)
+        if (!holders.Exists(static holder => holder.Kind.MayDowngrade))
             return asked;
 
         // A writer may have just downgraded to a reader and stopped watching its old znode. Its new znode has the same sequence number, so

@@ -18,21 +18,24 @@ internal sealed class QueueSnapshot
     public QueueSnapshot(IReadOnlyList<string> names, QueueRules rules)
     {
         _rules = rules;
+        ChildCount = names.Count;
         _entries = new(names.Count);
         foreach (string name in names)
         {
-            if (TryRead(name, rules, out QueueEntry entry))
+            if (rules.Read(name, out bool isForeign) is { } entry)
                 _entries.Add(entry);
-            else
+            if (isForeign)
                 (_foreign ??= []).Add(name);
         }
     }
+
+    public int ChildCount { get; }
 
     public IEnumerable<string> Names => _entries.Select(static entry => entry.Name);
 
     public IReadOnlyList<QueueEntry> Entries => _entries;
 
-    /// <summary>The children that are not named like contenders; null if there are none.</summary>
+    /// <summary>The children that are not part of the recipe, including contenders of other namings; null if there are none.</summary>
     public IReadOnlyList<string>? Foreign => _foreign;
 
     /// <summary>The name of the first contender in queue order, or null if the queue is empty.</summary>
@@ -100,21 +103,5 @@ internal sealed class QueueSnapshot
         return _entries
             .OrderBy(entry => ContenderName.Distance(entry.Sequence, reference))
             .ThenBy(static entry => entry.Name, StringComparer.Ordinal);
-    }
-
-    private static bool TryRead(string name, QueueRules rules, out QueueEntry entry)
-    {
-        for (int i = 0; i < rules.Kinds.Count; i++)
-        {
-            ContenderKind kind = rules.Kinds[i];
-            if (ContenderName.TryGetSequence(name, kind.BaseName, out int sequence))
-            {
-                entry = new(name, sequence, kind);
-                return true;
-            }
-        }
-
-        entry = default;
-        return false;
     }
 }

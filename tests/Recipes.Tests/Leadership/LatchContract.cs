@@ -145,17 +145,21 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task An_election_with_ElectionLayout_Selector_uses_lock_znodes_and_ignores_a_default_latch_on_the_same_path()
+    public async Task An_election_with_ElectionLayout_Selector_uses_lock_znodes_and_excludes_a_default_latch_on_the_same_path()
     {
         await using ILeaderLatch selector = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { ParticipantId = "ada", Layout = ElectionLayout.Selector });
         await using ILeaderLatch latch = _two.CreateLeaderLatch(Path, "bob");
 
         await using LeaderTerm one = await selector.WaitForLeadershipAsync();
-        await using LeaderTerm other = await latch.WaitForLeadershipAsync();
+        Task<LeaderTerm> other = latch.WaitForLeadershipAsync().AsTask();
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         Assert.Matches("^_c_[0-9a-f-]{36}-lock-[0-9]{10}$", one.HolderPath!.Value.Name);
-        Assert.Equal([("ada", true)], (await selector.GetParticipantsAsync()).Select(static p => (p.Id, p.IsLeader)));
+        Assert.Equal([("ada", true), ("bob", false)], (await selector.GetParticipantsAsync()).Select(static p => (p.Id, p.IsLeader)));
         Assert.Null(await _two.CreateLock(Path).TryAcquireAsync());
+        Assert.False(other.IsCompleted);
+        await one.DisposeAsync();
+        await (await other.WaitAsync(Hang.Limit)).DisposeAsync();
     }
 
     [Fact]

@@ -68,20 +68,22 @@ public abstract class ObservedLeaderContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_ignores_the_other_layout_and_nested_elections()
+    public async Task An_observer_sees_a_leader_of_the_other_layout_and_ignores_nested_elections()
     {
         await _direct.CreateOrSetAsync(_path / "latch-0000000000", "nested");
         await using ILeaderLatch selector = _direct.CreateLeaderLatch(
             _path, new LeaderLatchOptions { ParticipantId = "eve", Layout = ElectionLayout.Selector });
         await using LeaderTerm selected = await selector.WaitForLeadershipAsync();
         using var views = new LeaderViews(_observer);
-        await views.ExpectAsync(null);
+        await views.ExpectAsync("eve");
 
+        await selected.DisposeAsync();
+        await views.ExpectAsync(null);
         await using LeaderTerm term = await _ada.WaitForLeadershipAsync();
 
         await views.ExpectAsync("ada");
         using var selections = new LeaderViews(selector);
-        await selections.ExpectAsync("eve");
+        await selections.ExpectAsync("ada");
     }
 
     [Theory]

@@ -84,8 +84,11 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
         await using IDistributedLockHandle kazoo = await Locks(_two, ContenderNaming.Kazoo).CreateLock("mixed").AcquireAsync();
         DistributedLockProvider locks = Locks(_one);
 
-        foreach (string name in (string[])["orders", "orders", "mixed", "mixed"])
-            await (await locks.CreateLock(name).AcquireAsync()).DisposeAsync();
+        for (int i = 0; i < 2; i++)
+        {
+            await (await locks.CreateLock("orders").AcquireAsync()).DisposeAsync();
+            Assert.Null(await locks.CreateLock("mixed").TryAcquireAsync());
+        }
 
         await RecipeFixture.UntilAsync(() => _log.Problems().Length > 1, "the kazoo contender is logged");
         Assert.Collection(

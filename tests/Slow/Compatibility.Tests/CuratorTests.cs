@@ -97,7 +97,7 @@ public abstract class CuratorTests(PeerServerKind kind)
             () => asked.IsCancellationRequested, static () => "the holder did not receive Curator's revocation request");
     }
 
-    private static RunningProcess Curator(PeerServer server, params string[] arguments) => Java(server, "CuratorPeer", arguments);
+    internal static RunningProcess Curator(PeerServer server, params string[] arguments) => Java(server, "CuratorPeer", arguments);
 
     private static RunningProcess Java(PeerServer server, string program, params string[] arguments) => RunningProcess.Start(
         Peers.Java,

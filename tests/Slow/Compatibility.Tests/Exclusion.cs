@@ -41,6 +41,24 @@ internal static class Exclusion
         Assert.True(await handle!.ConfirmAsync());
     }
 
+    /// <summary>Asserts that a mutex waits for a peer that has acquired a lock of any kind at once, and that only readers share it.</summary>
+    public static async Task WaitsForPeerAsync(PeerServer server, string path, RunningProcess peer, bool isReader)
+    {
+        await ExpectLineAsync(peer, "at-once true");
+        IDistributedReaderWriterLock shared = server.Client.CreateReaderWriterLock(path);
+        Assert.Null(await shared.TryAcquireWriteLockAsync());
+        await using (IDistributedLockHandle? reader = await shared.TryAcquireReadLockAsync())
+            Assert.Equal(isReader, reader is not null);
+        Assert.Null(await server.Client.CreateLock(path).TryAcquireAsync());
+
+        Task<IDistributedLockHandle> waiting = server.Client.CreateLock(path).AcquireAsync().AsTask();
+        await BothQueueAsync(server, path);
+        await peer.WriteInputAsync("\n");
+
+        await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
+        Assert.True(await handle.ConfirmAsync());
+    }
+
     public static Task<string> ExpectLineAsync(RunningProcess peer, string line) =>
         peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
 

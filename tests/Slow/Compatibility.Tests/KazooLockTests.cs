@@ -6,7 +6,7 @@ namespace Coordination.Compatibility.Tests;
 
 /// <summary>
 /// Tests kazoo 2.8's locks against Coordination's. Stock kazoo locks need <see cref="ContenderNaming.Kazoo"/>, and kazoo subclasses that
-/// use Curator's znode names work with the default naming. One test shows that mismatched naming gives no mutual exclusion.
+/// use Curator's znode names work with the default naming. One test shows that kazoo ignores another naming.
 /// </summary>
 public sealed class KazooLockTests
 {
@@ -39,6 +39,19 @@ public sealed class KazooLockTests
                 : kind.EndsWith("read", StringComparison.Ordinal) ? await shared.TryAcquireWriteLockAsync(wait)
                 : await shared.TryAcquireReadLockAsync(wait),
             () => Kazoo(server, kind));
+    }
+
+    [Theory]
+    [InlineData("lock", PeerServerKind.Embedded)]
+    [InlineData("read", PeerServerKind.Embedded)]
+    [InlineData("write", PeerServerKind.Apache)]
+    public async Task Locks_with_the_default_naming_wait_for_an_earlier_unmodified_kazoo_lock(string kind, PeerServerKind serverKind)
+    {
+        Peers.Require(Peer.Kazoo);
+        await using PeerServer server = await PeerServer.StartAsync(serverKind);
+        await using RunningProcess peer = Kazoo(server, kind);
+
+        await Exclusion.WaitsForPeerAsync(server, Path, peer, isReader: kind == "read");
     }
 
     [Fact]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Reports contenders that use a recipe's path with another naming, so that both sides can be holders at once. There is one report for each
+/// Reports contenders that use a recipe's path with another naming, whose clients may not wait for ours. There is one report for each
 /// option to change, however many paths are affected.
 /// </summary>
 internal sealed class IncompatibleContenders(ICoordinationClient client, ILogger logger, TimeProvider time)
@@ -48,7 +48,7 @@ internal sealed class IncompatibleContenders(ICoordinationClient client, ILogger
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         using var problem = new HealthProblem(client);
-        problem.Report($"A lock or election does not exclude another client on its path, which log event 3013 names. {advice}");
+        problem.Report($"A lock or election may not exclude another client on its path, which log event 3013 names. {advice}");
         while (true)
         {
             await Task.Delay(RecheckInterval, time, CancellationToken.None);

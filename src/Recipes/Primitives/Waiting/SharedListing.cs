@@ -40,10 +40,10 @@ internal sealed class SharedListing
         for (int i = 0; i < blockers.Length; i++)
         {
             QueueEntry entry = queue.Entries[(int)(order[i] & int.MaxValue)];
-            blockers[i] = new(entry.Name, entry.Sequence) { Remaining = i, MayDowngrade = downgradeBlocks && entry.Kind.Mode == LockMode.Exclusive };
+            blockers[i] = new(entry.Name, entry.Sequence) { Remaining = i, MayDowngrade = downgradeBlocks && entry.Kind.MayDowngrade };
         }
 
-        return new(blockers, queue.Entries.Count + (queue.Foreign?.Count ?? 0), stamp);
+        return new(blockers, queue.ChildCount, stamp);
     }
 
     /// <summary>Returns the name of a blocker. Names never change, so the caller does not need to hold the queue's lock.</summary>

@@ -22,20 +22,11 @@ internal static class IncompatiblePairs
                 Assert.Equal("True", await fixture[1].SendCommandAsync($"lock-try {path}"));
                 Assert.True(await held.ConfirmAsync());
             },
-            ["kazoo's `Lock` with `extra_lock_patterns=[\"lock-\"]`; our lock or Curator's"] = static async (fixture, path) =>
-            {
-                Assert.Equal("True", await fixture[1].SendCommandAsync($"patient-lock-try {path}"));
-                foreach (ContenderNaming naming in (ContenderNaming[])[ContenderNaming.Curator, ContenderNaming.Medallion])
-                {
-                    await using IDistributedLockHandle held = await fixture.Client.CreateLock(path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
-                    Assert.True(await held.ConfirmAsync());
-                }
-            },
-            ["ZooKeeper's own `WriteLock`, also that of ZooKeeperNetEx; our lock or Curator's"] = static async (fixture, path) =>
+            ["ZooKeeper's own `WriteLock`, also that of ZooKeeperNetEx; Curator's lock"] = static async (fixture, path) =>
             {
                 Assert.Equal("true", await fixture[0].SendCommandAsync($"write-lock-try {path}"));
-                await using IDistributedLockHandle held = await fixture.Client.CreateLock(path).AcquireAsync(Hang.Limit);
-                Assert.True(await held.ConfirmAsync());
+                Assert.Null(await fixture.Client.CreateLock(path).TryAcquireAsync());
+                Assert.Equal("true", await fixture[0].SendCommandAsync($"mutex-try {path}"));
             },
             ["our lock with `ContenderNaming.Kazoo`; Curator's"] = static async (fixture, path) =>
             {
@@ -60,13 +51,14 @@ internal static class IncompatiblePairs
                 Assert.Equal("led", await fixture[1].SendCommandAsync($"election-run {path}"));
                 Assert.True(await term.ConfirmAsync());
             },
-            ["a latch; a selector"] = static async (fixture, path) =>
+            ["our latch; Curator's selector"] = static async (fixture, path) =>
             {
-                await using ILeaderLatch latch = fixture.Client.CreateLeaderLatch(path, new LeaderLatchOptions { Layout = ElectionLayout.Latch });
-                await using ILeaderLatch selector = fixture.Client.CreateLeaderLatch(path, new LeaderLatchOptions { Layout = ElectionLayout.Selector });
-                await using LeaderTerm one = await latch.WaitForLeadershipAsync();
-                await using LeaderTerm other = await selector.WaitForLeadershipAsync();
-                Assert.True(await one.ConfirmAsync() && await other.ConfirmAsync());
+                await using ILeaderLatch latch = fixture.Client.CreateLeaderLatch(path);
+                await using LeaderTerm term = await latch.WaitForLeadershipAsync();
+
+                // A LeaderSelector leads while it holds this mutex.
+                Assert.Equal("true", await fixture[0].SendCommandAsync($"mutex-try {path}"));
+                Assert.True(await term.ConfirmAsync());
             },
             ["Curator 5.4's writer that goes on as a reader; any writer"] = WriteBesideReaderAsync,
             ["kazoo's `Counter` with `support_curator`, created first; Curator's `SharedCount`"] = static async (fixture, path) =>

@@ -1,11 +1,15 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
+import org.apache.curator.framework.recipes.leader.LeaderSelector;
+import org.apache.curator.framework.recipes.leader.LeaderSelectorListenerAdapter;
 import org.apache.curator.framework.recipes.leader.Participant;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.framework.recipes.locks.InterProcessReadWriteLock;
 import org.apache.curator.retry.RetryOneTime;
 import org.apache.curator.x.discovery.ServiceDiscovery;
 import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
@@ -20,7 +24,10 @@ public final class CuratorPeer {
         try (CuratorFramework client = CuratorFrameworkFactory.newClient(args[0], 10_000, 10_000, new RetryOneTime(500))) {
             client.start();
             switch (args[1]) {
-                case "lock" -> lock(client, args[2]);
+                case "lock" -> lock(new InterProcessMutex(client, args[2]));
+                case "read" -> lock(new InterProcessReadWriteLock(client, args[2]).readLock());
+                case "write" -> lock(new InterProcessReadWriteLock(client, args[2]).writeLock());
+                case "selector" -> selector(client, args[2]);
                 case "latch" -> latch(client, args[2], args[3]);
                 case "register" -> register(client, args[2], args[3], args[4]);
                 case "query" -> query(client, args[2], args[3]);
@@ -30,8 +37,7 @@ public final class CuratorPeer {
         System.exit(0);
     }
 
-    private static void lock(CuratorFramework client, String path) throws Exception {
-        InterProcessMutex mutex = new InterProcessMutex(client, path);
+    private static void lock(InterProcessMutex mutex) throws Exception {
         tell("at-once " + mutex.acquire(0, TimeUnit.MILLISECONDS));
         if (!mutex.isAcquiredInThisProcess()) {
             mutex.acquire();
@@ -55,6 +61,21 @@ public final class CuratorPeer {
         INPUT.readLine();
         latch.close();
         tell("closed");
+    }
+
+    private static void selector(CuratorFramework client, String path) throws Exception {
+        CountDownLatch ended = new CountDownLatch(1);
+        try (LeaderSelector selector = new LeaderSelector(client, path, new LeaderSelectorListenerAdapter() {
+            @Override
+            public void takeLeadership(CuratorFramework leader) throws Exception {
+                tell("leader");
+                INPUT.readLine();
+                ended.countDown();
+            }
+        })) {
+            selector.start();
+            ended.await();
+        }
     }
 
     private static void register(CuratorFramework client, String base, String name, String id) throws Exception {
