@@ -26,18 +26,19 @@ public sealed class CoordinationDistributedSynchronizationProvider
     /// <summary>Creates a lock. It is not reentrant.</summary>
     /// <param name="name">The name of the lock. Names are case-sensitive.</param>
     /// <returns>The lock.</returns>
-    public IDistributedLock CreateLock(string name) => new LockAdapter(name, _locks.CreateLock(RecipeName.Of(name)));
+    public IDistributedLock CreateLock(string name) =>
+        new LockAdapter(name, Recipes.NameMapper.AllowLeadingSlash(() => _locks.CreateLock(RecipeName.Of(name))));
 
-    /// <summary>Creates a reader-writer lock. It does not exclude a plain lock with the same name.</summary>
+    /// <summary>Creates a reader-writer lock. A plain lock with the same name counts as one of its writers.</summary>
     /// <param name="name">The name of the lock. Names are case-sensitive.</param>
     /// <returns>The lock.</returns>
     public IDistributedReaderWriterLock CreateReaderWriterLock(string name) =>
-        new ReaderWriterLockAdapter(name, _locks.CreateReaderWriterLock(RecipeName.Of(name)));
+        new ReaderWriterLockAdapter(name, Recipes.NameMapper.AllowLeadingSlash(() => _locks.CreateReaderWriterLock(RecipeName.Of(name))));
 
     /// <summary>Creates a semaphore.</summary>
     /// <param name="name">The name of the semaphore. Names are case-sensitive.</param>
     /// <param name="maxCount">The maximum number of concurrent holders. If callers pass different values, each applies its own.</param>
     /// <returns>The semaphore.</returns>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) =>
-        new SemaphoreAdapter(name, _locks.CreateSemaphore(RecipeName.Of(name), maxCount));
+        new SemaphoreAdapter(name, Recipes.NameMapper.AllowLeadingSlash(() => _locks.CreateSemaphore(RecipeName.Of(name), maxCount)));
 }

@@ -32,19 +32,14 @@ internal sealed class LockTarget
     {
         string servers = (await call.Connection.GetSettingsAsync(cancellationToken)).Server ?? "";
         string chroot = servers.IndexOf('/', StringComparison.Ordinal) is >= 0 and int slash ? servers[slash..].TrimEnd().TrimEnd('/') : "";
-        if (isPath)
+        try
         {
-            // CheckBasePathAsync needs a parent that normally exists. Use the top-level one, because clients delete a lock's deeper parents
-            // when they become empty.
-            ZnodePath path = call.ResolvePath(name);
-            return new(name, chroot, path, path.Value.IndexOf('/', 1) is > 0 and int end ? path.Value[..end] : "/");
+            return isPath ? OfPath(name, chroot, LockName.CheckSize(call.ResolvePath(name))) : OfName(call, name, chroot);
         }
-
-        ZnodePath basePath = new LockOptions().BasePath;
-        var target = new LockTarget(name, chroot, LockName.ToPath(basePath, name), basePath);
-        if (LockName.HasExtraSlash(name))
-            call.Output.Warning($"The extra '/' is part of the name, so the lock is {target}. If it is a znode path, pass --path.");
-        return target;
+        catch (ArgumentException e)
+        {
+            throw new CliException(ExitCodes.Usage, e.Message, e);
+        }
     }
 
     /// <summary>
@@ -94,6 +89,23 @@ internal sealed class LockTarget
     }
 
     public override string ToString() => _name == $"{_chroot}{Path}" ? $"'{_name}'" : $"'{_name}' at {_chroot}{Path}";
+
+    // CheckBasePathAsync needs a parent that normally exists. Use the top-level one, because clients delete a lock's deeper parents when
+    // they become empty.
+    private static LockTarget OfPath(string name, string chroot, ZnodePath path) =>
+        new(name, chroot, path, path.Value.IndexOf('/', 1) is > 0 and int end ? path.Value[..end] : "/");
+
+    private static LockTarget OfName(Invocation call, string name, string chroot)
+    {
+        ZnodePath basePath = new LockOptions().BasePath;
+        if (NameMapper.LeadingSlashViolation(basePath, name, "'lock --path'") is { } violation)
+            throw CliException.Usage($"{violation} If you meant a znode path, add --path.");
+
+        var target = new LockTarget(name, chroot, LockName.ToPath(basePath, name), basePath);
+        if (LockName.HasExtraSlash(name))
+            call.Output.Warning($"The extra '/' is part of the name, so the lock is {target}.");
+        return target;
+    }
 
     /// <returns>Sentences that each end with a space. The text is empty if nothing suggests that the lock belongs elsewhere.</returns>
     private async Task<string> AdviseAsync(ICoordinationClient client, CancellationToken cancellationToken)

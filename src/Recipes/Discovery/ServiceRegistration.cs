@@ -31,7 +31,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
             TakesOver = true,
             AdviceIfDenied = basePath == ApplicationRegistry.ServicesPath ? AdviceToAllow(instance.Name) : null,
         };
-        _node = new(context, basePath / instance.Name / instance.Id, Serialize(instance), options);
+        _node = new(context, LockName.CheckSize(basePath / instance.Name / instance.Id), Serialize(instance), options);
         _ = _node.Status.Relay(Follow, _status.Complete);
     }
 

@@ -39,6 +39,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         var leases = new ContenderQueue(context, path / "leases", QueueRules.Leases(maxCount))
         {
             TemporaryParentsUnder = options.TemporaryParentsOf(path),
+            RefusesValuesInParents = options.IsOutsideBasePath(path),
         };
         _leases = new(context, leases, RecipeNames.Semaphore, _identity, _policy) { IsAdmitted = true };
     }
@@ -100,6 +101,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     private ContenderQueue EntryLock(int count) => new(_context, _path / "locks", QueueRules.Mutex())
     {
         TemporaryParentsUnder = _leases.Queue.TemporaryParentsUnder,
+        RefusesValuesInParents = _leases.Queue.RefusesValuesInParents,
         NamePrefix = EntryLockBypass.NamePrefix(count),
     };
 

@@ -6,8 +6,9 @@ namespace Coordination.Recipes;
 /// <remarks>
 /// Locks are created under the provider's base path, and <c>/</c> in a name separates path segments. A segment that is not a valid znode
 /// name, such as <c>..</c> or text with control characters, is percent-encoded, so untrusted input cannot escape the base path. The methods
-/// that end in <c>At</c> ignore the base path and take a full znode path, such as one shared with Java clients. Each kind of lock has its
-/// own znode layout: a lock and a reader-writer lock with the same name do not exclude each other.
+/// that end in <c>At</c> ignore the base path and take a full znode path, such as one shared with Java clients. A name that starts
+/// with <c>/</c>, or has more than 1,000 segments or 1,000,000 bytes, causes an <see cref="ArgumentException"/>. A lock counts as a writer of
+/// the reader-writer lock with the same name. A semaphore with that name is independent of both.
 /// </remarks>
 public interface IDistributedLockProvider
 {

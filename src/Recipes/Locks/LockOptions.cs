@@ -35,7 +35,8 @@ public sealed class LockOptions : BindableOptions
 
     /// <summary>
     /// Gets or sets a value that indicates whether an acquisition throws <see cref="InvalidOperationException"/> while the lock has a
-    /// contender that <see cref="Naming"/> does not wait for. The check costs one read. By default, such a contender is only reported.
+    /// contender with another <see cref="Naming"/>. The check costs one read. By default, such a contender is reported, and waited for if it is
+    /// earlier.
     /// </summary>
     public bool RejectIncompatibleContenders { get; set; }
 
@@ -76,8 +77,15 @@ public sealed class LockOptions : BindableOptions
         return slash < 0 ? ZnodePath.Root : new ZnodePath(path.Value[..slash]);
     }
 
-    internal ContenderQueue ToQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind) =>
-        new(context, path, rules, kind) { TemporaryParentsUnder = TemporaryParentsOf(path), RejectsIncompatible = RejectIncompatibleContenders };
+    /// <summary>Whether the lock's path is among the application's own znodes, where a value that is written is meant to stay.</summary>
+    internal bool IsOutsideBasePath(ZnodePath path) => ZnodePath.Violation(BasePath) is not null || !path.IsAtOrBelow(BasePath);
+
+    internal ContenderQueue ToQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind) => new(context, path, rules, kind)
+    {
+        TemporaryParentsUnder = TemporaryParentsOf(path),
+        RefusesValuesInParents = IsOutsideBasePath(path),
+        RejectsIncompatible = RejectIncompatibleContenders,
+    };
 
     internal ContenderIdentity ToIdentity(RecipeContext context) => Identity is null ? context.LockIdentity : new(Identity);
 

@@ -48,6 +48,16 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_lock_command_refuses_a_leading_slash_and_names_the_path_that_it_used_to_mean()
+    {
+        await using IDistributedLockHandle held = await _tool.Client.CreateLock("/locks/%/report").AcquireAsync();
+
+        (await _tool.RunAsync("lock", "/report", "--timeout", "0", "--", Program)).Expect(ExitCodes.Usage, "the path /locks/%/report");
+        (await _tool.RunAsync("lock", "/locks/%/report", "--path", "--timeout", "0", "--", Program)).Expect(ExitCodes.Timeout);
+        (await _tool.RunAsync("lock", "a" + new string('/', 2000), "--", Program)).Expect(ExitCodes.Usage, "2001 levels");
+    }
+
+    [Fact]
     public async Task The_lock_command_includes_the_chroot_in_the_path_that_it_prints()
     {
         await using IDistributedLockHandle held = await _tool.Client.CreateLock("/shop/locks/orders/100%25").AcquireAsync();

@@ -34,6 +34,20 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
 
     [Theory]
     [InlineData(PrimitiveKind.Lock)]
+    [InlineData(PrimitiveKind.WriteLock)]
+    [InlineData(PrimitiveKind.Semaphore)]
+    public async Task A_name_with_a_leading_slash_keeps_its_path_although_the_lock_API_refuses_it(PrimitiveKind kind)
+    {
+        var primitive = Primitive.Of(First, kind, "/orders/7");
+        Assert.Throws<ArgumentException>(() => Recipes.LockProviderExtensions.CreateLockProvider(_first).CreateLock("/orders/7"));
+
+        await using IDistributedSynchronizationHandle held = await primitive.AcquireAsync(TimeSpan.Zero, Cancellation);
+
+        Assert.NotEmpty((await _second.GetChildrenAsync("/locks/%/orders/7", Cancellation)).Names);
+    }
+
+    [Theory]
+    [InlineData(PrimitiveKind.Lock)]
     [InlineData(PrimitiveKind.ReadLock)]
     [InlineData(PrimitiveKind.WriteLock)]
     public async Task The_timeout_of_code_that_requests_its_own_lock_names_the_deadlock(PrimitiveKind kind)

@@ -35,7 +35,6 @@ public sealed class LockProviderTests
     }
 
     [Theory]
-    [InlineData("/orders/7", "/locks/%/orders/7")]
     [InlineData("orders/7/", "/locks/orders/7/%")]
     [InlineData("orders//7", "/locks/orders/%/7")]
     public async Task An_extra_slash_in_a_lock_name_changes_the_lock_path_and_logs_one_warning(string name, string path)

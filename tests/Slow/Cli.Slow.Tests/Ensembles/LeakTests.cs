@@ -25,7 +25,7 @@ public sealed class LeakTests : IAsyncLifetime
 
         await using CoordinationClient orders = _ensemble.Connect("ensemble/apps/orders/orders.pem");
         await orders.CreateAsync("/apps/orders/large", new byte[500_000]);
-        await _ensemble.SucceedAsync("lock", "/report", "--context", "ensemble/apps/billing/context.json", "--", "true");
+        await _ensemble.SucceedAsync("lock", "report", "--context", "ensemble/apps/billing/context.json", "--", "true");
         string warnings = (await _ensemble.RunAsync("status")).Error;
         Assert.Contains("The application 'billing' has reached its default limit", warnings, StringComparison.Ordinal);
         Assert.DoesNotContain("memory limit", warnings, StringComparison.Ordinal);
