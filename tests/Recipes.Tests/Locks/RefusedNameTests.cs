@@ -29,7 +29,7 @@ public sealed class RefusedNameTests : LockCallers
     [Fact]
     public async Task Other_recipes_keep_the_path_of_a_name_with_a_leading_slash()
     {
-        await new BarrierProvider(Context, "/base").CreateBarrier("/gate").CloseAsync();
+        await ((IDistributedBarrier)Create("barrier", "/gate")).CloseAsync();
 
         Assert.NotNull(await Log.Other.ExistsAsync("/base/%/gate"));
         Assert.NotNull(Create("job lease", "/report"));

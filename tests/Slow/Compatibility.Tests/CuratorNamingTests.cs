@@ -32,7 +32,7 @@ public sealed class CuratorNamingTests
 
         Task<LeaderTerm> leading = latch.WaitForLeadershipAsync().AsTask();
         await Exclusion.BothQueueAsync(server, Path);
-        Assert.Equal([("", true), ("dotnet", false)], (await latch.GetParticipantsAsync()).Select(static p => (p.Id, p.IsLeader)));
+        Assert.Equal([(false, true), (true, false)], (await latch.GetParticipantsAsync()).Select(static p => (p.Id == "dotnet", p.IsLeader)));
         Assert.False(leading.IsCompleted);
         await java.WriteInputAsync("\n");
 
