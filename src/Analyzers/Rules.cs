@@ -34,7 +34,7 @@ internal static class Rules
         "COORD005",
         "Write names without an extra slash",
         "The name passed to '{0}' has a leading, trailing or doubled '/', so it differs from the name without it; remove the slash",
-        "A name is relative to the provider's base path. The locks 'orders/7' and '/orders/7' do not exclude each other.");
+        "A name is relative to the provider's base path. Locks refuse a leading '/', and 'orders/7/' is another lock than 'orders/7'.");
 
     public static readonly DiagnosticDescriptor LinkThroughHandle = Rule(
         "COORD006",

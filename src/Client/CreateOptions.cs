@@ -67,6 +67,13 @@ public sealed record CreateOptions
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
     /// <summary>
+    /// Gets a value indicating whether this client refuses to store a value in the parents that it created under
+    /// <see cref="TemporaryParentsUnder"/>, because the server would delete the value with them. Such a write throws
+    /// <see cref="InvalidOperationException"/>, unless the parent has a child that is not temporary.
+    /// </summary>
+    public bool RefuseValuesInParents { get; init; }
+
+    /// <summary>
     /// Gets a value indicating whether the client finds the created znode again if the response is lost. To identify the znode, the client
     /// adds Curator's prefix <c>_c_&lt;uuid&gt;-</c> to its name. A failed or canceled create leaves no znode behind.
     /// </summary>

@@ -7,6 +7,8 @@ namespace Coordination.Client;
 /// <param name="Tracker">The operations that track the parent as a temporary one, or null.</param>
 internal readonly record struct SentCreate(Task<Reply<Create2Response>> Response, SiblingsCall? List, ZnodePath Parent, ZnodeOperations? Tracker)
 {
+    public bool RefusesValuesInParents { get; init; }
+
     /// <summary>The listing's response arrives last, so awaiting it first needs only one thread wake-up. It never throws.</summary>
     public ConfiguredTaskAwaitable Listed => (List?.Task ?? Task.CompletedTask)
         .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -14,6 +16,8 @@ internal readonly record struct SentCreate(Task<Reply<Create2Response>> Response
     public CreateOutcome Finish(in Reply<Create2Response> reply)
     {
         Tracker?.Parents.ChildAnswered(Parent, reply.Error, Tracker.Loop.Time.Milliseconds);
+        if (RefusesValuesInParents)
+            Tracker?.Parents.RefuseValues(Parent);
 
         // A failed listing is ignored: it is optional, and must not hide the result of the create.
         return List?.Task is { IsCompletedSuccessfully: true, Result: { Error: ErrorCode.Ok } listing }

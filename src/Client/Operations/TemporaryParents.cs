@@ -28,6 +28,7 @@ internal sealed class TemporaryParents
     private readonly Lock _gate = new();
     private readonly Dictionary<ZnodePath, Parent> _parents = [];
     private volatile bool _containersUnknown;
+    private volatile bool _refusesValues;
     private long _childCreatedAt = long.MinValue;
     private bool _isSwept;
 
@@ -36,6 +37,9 @@ internal sealed class TemporaryParents
 
     /// <summary>Whether a server has rejected containers as unimplemented.</summary>
     public bool ContainersUnknown { get => _containersUnknown; set => _containersUnknown = value; }
+
+    /// <summary>Whether any parent has ever been marked by <see cref="RefuseValues"/>. Otherwise, a write needs no lookup.</summary>
+    public bool RefusesValues => _refusesValues;
 
     /// <summary>When a server last confirmed the create of a child.</summary>
     public long ChildCreatedAt => Volatile.Read(ref _childCreatedAt);
@@ -89,6 +93,23 @@ internal sealed class TemporaryParents
             else if (error == ErrorCode.NoNode && _parents.TryGetValue(parent, out Parent? gone) && gone.Czxid == 0)
                 _parents.Remove(parent);
         }
+    }
+
+    /// <summary>Marks a parent and its ancestors for <see cref="ParentValues"/>, as far as this client has created them.</summary>
+    public void RefuseValues(ZnodePath parent)
+    {
+        lock (_gate)
+        {
+            for (; _parents.TryGetValue(parent, out Parent? known) && known is { Czxid: not 0, RefusesValues: false }; parent = parent.Parent)
+                known.RefusesValues = _refusesValues = true;
+        }
+    }
+
+    /// <summary>Returns the marked parent at a path, or null.</summary>
+    public OwnedParent? FindRefusing(ZnodePath path)
+    {
+        lock (_gate)
+            return _parents.TryGetValue(path, out Parent? known) && known.RefusesValues ? new(path, known.Czxid) : null;
     }
 
     /// <summary>
@@ -194,6 +215,8 @@ internal sealed class TemporaryParents
         public int Creates { get; set; }
 
         public bool IsDenied { get; set; }
+
+        public bool RefusesValues { get; set; }
 
         public long UsedAt { get; set; }
 

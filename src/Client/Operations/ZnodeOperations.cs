@@ -48,7 +48,10 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
-        return new(MeasureAsync("create", path, create, create.Task, expected, group), list, parent, kept is null ? null : this);
+        return new(MeasureAsync("create", path, create, create.Task, expected, group), list, parent, kept is null ? null : this)
+        {
+            RefusesValuesInParents = options.RefuseValuesInParents,
+        };
     }
 
     public ValueTask<Znode?> TryGetAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -100,6 +103,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
 
     public async ValueTask<ZnodeStat> SetAsync(ZnodePath path, byte[] data, int? expectedVersion, CancellationToken cancellationToken)
     {
+        await ParentValues.CheckAsync(this, path, data, cancellationToken);
         Reply<SetDataResponse> reply =
             await SendAsync("set", path, Requests.Set(paths.ToServer(path), data, expectedVersion, path), cancellationToken);
         ThrowIfAmbiguous(reply, "set", path);
@@ -110,6 +114,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
 
     public async ValueTask<ZnodeStat?> TrySetAsync(ZnodePath path, byte[] data, int expectedVersion, CancellationToken cancellationToken)
     {
+        await ParentValues.CheckAsync(this, path, data, cancellationToken);
         Call<SetDataRequest, SetDataResponse> call = Requests.Set(paths.ToServer(path), data, expectedVersion, path);
         Reply<SetDataResponse> reply = await SendAsync("set", path, call, cancellationToken, ExpectedErrors.OtherVersion);
         ThrowIfAmbiguous(reply, "set", path);
@@ -177,6 +182,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
 
     public async ValueTask<MultiResponse> MultiAsync(MultiRequest request, CancellationToken cancellationToken)
     {
+        await ParentValues.CheckAsync(this, request, cancellationToken);
         Reply<MultiResponse> reply = await SendAsync("transaction", ZnodePath.Root, new TransactionCall(request), cancellationToken);
         return reply.Error == ErrorCode.Ok ? reply.Body : throw ServerErrors.Of(reply.Error, "transaction", ZnodePath.Root);
     }

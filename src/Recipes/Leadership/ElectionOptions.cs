@@ -24,7 +24,7 @@ public abstract class ElectionOptions : BindableOptions
 
     /// <summary>
     /// Gets or sets a value that indicates whether this participant refuses to lead while the path has a participant with another
-    /// <see cref="Layout"/>. By default, such a participant is only reported.
+    /// <see cref="Layout"/>. By default, such a participant is reported, and waited for if it is earlier.
     /// </summary>
     public bool RejectIncompatibleContenders { get; set; }
 

@@ -21,5 +21,5 @@ public interface IElectionProvider
 internal sealed class ElectionProvider(RecipeContext context, ZnodePath basePath) : IElectionProvider
 {
     public ILeaderLatch CreateLeaderLatch(string name, LeaderLatchOptions? options = null) =>
-        new LeaderLatch(context, context.Names.ToPath(basePath, name), options ?? new LeaderLatchOptions());
+        new LeaderLatch(context, context.Names.ToLockPath(basePath, name, "the client's CreateLeaderLatch"), options ?? new LeaderLatchOptions());
 }

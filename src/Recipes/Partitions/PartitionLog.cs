@@ -20,7 +20,7 @@ internal static partial class PartitionLog
     [LoggerMessage(3414, LogLevel.Error, "The source of the partitions of {Path} failed. Keeping the last list, if any, and subscribing again.")]
     public static partial void PartitionSourceFailed(this ILogger logger, ZnodePath path, Exception exception);
 
-    [LoggerMessage(3415, LogLevel.Error, "Skipping the partitions of {Path} whose name is null or empty: {Count}. The other partitions run.")]
+    [LoggerMessage(3415, LogLevel.Error, "Skipping the partitions of {Path} whose name is null, empty or too large: {Count}. The other partitions run.")]
     public static partial void PartitionNamesInvalid(this ILogger logger, ZnodePath path, int count);
 
     [LoggerMessage(3416, LogLevel.Warning,

@@ -16,7 +16,7 @@ internal sealed class PartitionSet
     {
         foreach (string? name in names)
         {
-            if (string.IsNullOrEmpty(name))
+            if (string.IsNullOrEmpty(name) || LockName.SizeViolation(name) is not null)
                 InvalidNames++;
             else
                 _names.TryAdd(KeyOf(name), name);
@@ -40,7 +40,7 @@ internal sealed class PartitionSet
 
     public string Digest { get; }
 
-    /// <summary>How many null or empty names were left out.</summary>
+    /// <summary>How many null, empty or oversized names were left out.</summary>
     public int InvalidNames { get; }
 
     public bool Contains(string key) => _names.ContainsKey(key);

@@ -15,6 +15,7 @@ internal readonly struct QueueEntrance(RecipeContext context, ContenderQueue que
             Kind = CreateKind.EphemeralSequential,
             CreateParents = true,
             TemporaryParentsUnder = queue.TemporaryParentsUnder,
+            RefuseValuesInParents = queue.RefusesValuesInParents,
             SurviveLostReply = !queue.HasUnprefixedNames,
             ListSiblings = waiter?.ListsOnEntry ?? true,
         };

@@ -36,7 +36,8 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
     {
         await using (await Client.CreateLock("/locks/a", new() { Naming = ContenderNaming.Kazoo }).AcquireAsync())
         {
-            await Locks.RunAsync("a", _ => LoggedAsync(3013, "Naming to Kazoo"));
+            Assert.Null(await Locks.CreateLock("a").TryAcquireAsync());
+            await LoggedAsync(3013, "Naming to Kazoo");
             await HealthAsync(HealthStatus.Degraded);
         }
 
@@ -52,7 +53,8 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
             await Assert.ThrowsAsync<InvalidOperationException>(() => strict.AcquireAsync().AsTask());
 
         await using IDistributedLockHandle nested = await Locks.CreateLock("a/__lock__0000000001").AcquireAsync();
-        await using IDistributedLockHandle writer = await Locks.CreateReaderWriterLock("a").AcquireWriteLockAsync();
+        await using (await Locks.CreateReaderWriterLock("a").AcquireWriteLockAsync())
+            Assert.Null(await strict.TryAcquireAsync());
         await using IDistributedLockHandle? held = await strict.TryAcquireAsync();
         Assert.NotNull(held);
     }

@@ -144,15 +144,14 @@ public sealed class HealthyLockingTests : LockCallers
     }
 
     [Fact]
-    public async Task A_zero_timeout_and_a_lock_of_another_kind_with_the_same_name_are_silent()
+    public async Task A_zero_timeout_and_a_semaphore_with_the_same_name_are_silent()
     {
-        await using IDistributedWriteLockHandle writer = await Two.CreateReaderWriterLock("a").AcquireWriteLockAsync();
+        await using IDistributedSemaphoreHandle lease = await Two.CreateSemaphore("a", 1).AcquireAsync();
         await using IDistributedLockHandle held = await One.CreateLock("a").AcquireAsync();
 
         Assert.Null(await One.CreateLock("a").TryAcquireAsync());
-        await UntilQueuedAsync("a", 2);
-        Task reading = One.CreateReaderWriterLock("a").AcquireReadLockAsync(Short).AsTask();
-        Assert.Contains(Busy, await TimeOutAsync(reading, "a", contenders: 3), StringComparison.Ordinal);
+        Task leasing = One.CreateSemaphore("a", 1).AcquireAsync(Short).AsTask();
+        Assert.Contains(Busy, await TimeOutAsync(leasing, "a/leases"), StringComparison.Ordinal);
         Assert.Empty(Warnings);
     }
 
