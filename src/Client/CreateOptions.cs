@@ -39,14 +39,15 @@ public sealed record CreateOptions
     public IReadOnlyList<Acl>? Acl { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether missing parents are created, as container znodes. The chroot in the connection string is created
-    /// regardless of this option, as a persistent znode.
+    /// Gets a value indicating whether missing parents are created. The parents of a persistent znode without a TTL are persistent, as with
+    /// <see cref="PersistentParents"/>, unless <see cref="TemporaryParentsUnder"/> is set. The parents of any other znode are containers.
+    /// The chroot in the connection string is created regardless of this option, as a persistent znode.
     /// </summary>
     public bool CreateParents { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether missing parents are created as persistent znodes, which the server never deletes by itself. This
-    /// implies <see cref="CreateParents"/>. Parents that already exist keep their kind.
+    /// Gets a value indicating whether missing parents are created as persistent znodes, even for an ephemeral, container or TTL znode.
+    /// This implies <see cref="CreateParents"/>. Parents that already exist keep their kind.
     /// </summary>
     /// <remarks>
     /// A <see cref="CreateKind.Persistent"/> znode is created in the same transaction as its parents, unless <see cref="TimeToLive"/>,
@@ -84,6 +85,10 @@ public sealed record CreateOptions
     /// in <see cref="Znode.Siblings"/>. Use it to find the position of a new znode in a queue.
     /// </summary>
     public bool ListSiblings { get; init; }
+
+    /// <summary>Whether missing parents are persistent. A value that is stored in a container is deleted with the container.</summary>
+    internal bool HasPersistentParents => PersistentParents
+        || (CreateParents && Kind is CreateKind.Persistent or CreateKind.PersistentSequential && TimeToLive is null && TemporaryParentsUnder is null);
 }
 
 /// <summary>Options for deleting a znode.</summary>

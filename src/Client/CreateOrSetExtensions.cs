@@ -11,7 +11,7 @@ namespace Coordination.Client;
 /// </remarks>
 public static class CreateOrSetExtensions
 {
-    private static readonly CreateOptions WithParents = new() { CreateParents = true, PersistentParents = true };
+    private static readonly CreateOptions WithParents = new() { CreateParents = true };
 
     /// <summary>Writes text as UTF-8, creating the znode and its parents if they do not exist.</summary>
     /// <param name="client">The client.</param>

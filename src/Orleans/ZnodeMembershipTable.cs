@@ -12,7 +12,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
 {
     private const int MaxAttempts = 3;
 
-    private static readonly CreateOptions WithParents = new() { CreateParents = true, PersistentParents = true };
+    private static readonly CreateOptions WithParents = new() { CreateParents = true };
 
     private readonly ClusterZnodes _znodes = new(client, ownClusterId);
 

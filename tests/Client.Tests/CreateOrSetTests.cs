@@ -75,7 +75,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
         await client.CreateAsync("/plain/a/b", default, new() { PersistentParents = true }, Cancellation);
         Znode guarded = await client.CreateAsync(
             "/protected/a/b", default, new() { PersistentParents = true, SurviveLostReply = true }, Cancellation);
-        await client.CreateAsync("/container/a/b", default, new() { CreateParents = true }, Cancellation);
+        await client.CreateAsync("/container/a/b", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true }, Cancellation);
 
         foreach (ZnodePath leaf in new ZnodePath[] { "/value/a/b", "/plain/a/b", guarded.Path, "/container/a/b" })
             await client.DeleteAsync(leaf, cancellationToken: Cancellation);

@@ -9,7 +9,7 @@ internal static class AtomicCreate
     private const int MaxParents = 128;
 
     public static bool Supports(CreateOptions options) =>
-        options is { PersistentParents: true, Kind: CreateKind.Persistent, TimeToLive: null, ListSiblings: false };
+        options is { HasPersistentParents: true, Kind: CreateKind.Persistent, TimeToLive: null, ListSiblings: false };
 
     /// <summary>Tries the transaction once, after a plain create has failed because the parent is missing.</summary>
     /// <returns>

@@ -63,7 +63,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         {
             try
             {
-                bool persistent = options.PersistentParents || operations.Parents.ContainersUnknown;
+                bool persistent = options.HasPersistentParents || operations.Parents.ContainersUnknown;
                 CreateOptions kind = persistent ? Persistent : Container;
                 Reply<Create2Response> reply = await operations.SendCreate(path, [], kind, isRetry: false, cancellationToken, Expected).Response;
                 if (reply.Error == ErrorCode.Ok && !persistent && options.TemporaryParentsUnder is { } kept)

@@ -7,7 +7,8 @@ namespace Coordination.Recipes;
 /// <summary>Layout: one persistent znode. The barrier is closed while it exists.</summary>
 internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) : IDistributedBarrier
 {
-    private static readonly CreateOptions WithParents = new() { CreateParents = true };
+    // The parents are containers, so that opening a barrier leaves nothing behind.
+    private readonly CreateOptions _create = new() { CreateParents = true, TemporaryParentsUnder = path };
 
     public async ValueTask<bool> CloseAsync(CancellationToken cancellationToken = default)
     {
@@ -18,7 +19,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
         {
             try
             {
-                await context.Client.CreateAsync(path, data, WithParents, cancellationToken);
+                await context.Client.CreateAsync(path, data, _create, cancellationToken);
                 return true;
             }
             catch (ZnodeExistsException)

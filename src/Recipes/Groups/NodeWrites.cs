@@ -15,6 +15,9 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
         Kind = options.Ephemeral ? CreateKind.Ephemeral : CreateKind.Persistent,
         TimeToLive = options.TimeToLive,
         CreateParents = true,
+
+        // The handle deletes its znode, so the parents are containers. Those of an ephemeral or TTL znode are so by default.
+        TemporaryParentsUnder = options is { Ephemeral: false, TimeToLive: null } ? path : default(ZnodePath?),
     };
 
     private byte[]? _written;

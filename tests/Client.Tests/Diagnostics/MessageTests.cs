@@ -30,7 +30,7 @@ public sealed class MessageTests
         const int Rounds = 16;
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
-        Task creating = client.CreateAsync("/a/b/c", default, new() { CreateParents = true }, Cancellation).AsTask();
+        Task creating = client.CreateAsync("/a/b/c", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true }, Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         for (int request = 0; request < (2 * Rounds) - 1; request++)
         {

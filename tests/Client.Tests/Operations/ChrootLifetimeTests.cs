@@ -18,7 +18,7 @@ public sealed class ChrootLifetimeTests
         await client.DeleteAsync("/a", cancellationToken: Cancellation);
 
         // Deleting two nested containers takes two cleanup sweeps, so at least one full sweep sees the empty chroot.
-        await outside.CreateAsync("/container/a/b", default, new() { CreateParents = true }, Cancellation);
+        await outside.CreateAsync("/container/a/b", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true }, Cancellation);
         await outside.DeleteAsync("/container/a/b", cancellationToken: Cancellation);
         await clock.AdvanceUntilAsync(outside.WaitUntilDeletedAsync("/container", Cancellation).AsTask(), TimeSpan.FromMilliseconds(20));
 

@@ -45,7 +45,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
 
         await using (await client.CreateLock("/locks/a").AcquireAsync(cancellationToken: Cancellation))
             Assert.Single((await client.GetChildrenAsync("/locks/a", Cancellation)).Names);
-        await client.CreateAsync("/other/b", default, new() { CreateParents = true }, Cancellation);
+        await client.CreateAsync("/other/b", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true }, Cancellation);
 
         Assert.Equal(Tries, _closed);
         await _log.WaitForAsync("does not support CreateContainer");

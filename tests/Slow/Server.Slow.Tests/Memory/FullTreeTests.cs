@@ -19,7 +19,7 @@ public sealed class FullTreeTests
         await using var other = CoordinationClient.Create($"{follower.ConnectionString}/shop");
         await other.CreateAsync("/settings", cancellationToken: Cancellation);
 
-        // Each attempt also creates a container znode. Keep filling the tree long after the first rejected write.
+        // Each attempt also creates a parent. Keep filling the tree long after the first rejected write.
         List<CoordinationException> rejections = [];
         for (int i = 0; rejections.Count < 2000; i++)
         {
