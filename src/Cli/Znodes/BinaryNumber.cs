@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using Coordination.Client;
 using Coordination.Recipes;
@@ -17,10 +18,6 @@ internal static class BinaryNumber
         return (size == sizeof(int) ? new Int32Format().Write((int)number) : new Int64Format().Write(number)).ToArray();
     }
 
-    /// <summary>Whether a value is a whole number in decimal digits, of any length.</summary>
-    public static bool IsDigits(ReadOnlySpan<byte> value) =>
-        value.Trim(" \t\r\n"u8).TrimStart("+-"u8) is [_, ..] digits && !digits.ContainsAnyExceptInRange((byte)'0', (byte)'9');
-
     /// <summary>Describes the effect of replacing a binary number with digits or with a number of another size.</summary>
     /// <returns>Null if the old value is not a binary number, or if the new one has its format.</returns>
     public static string? DescribeMismatch(Znode old, byte[] value, bool isValueBinary)
@@ -30,15 +27,15 @@ internal static class BinaryNumber
             return null;
 
         string format = isValueBinary ? Invariant($"one of {value.Length} bytes") : "text";
-        string effect = value.Length == size ? Invariant($"gets {Decode(old with { Data = value })}") : "fails";
-        return Invariant($"{old.Path} held {Decode(old)} as a binary number of {size} bytes, and now holds {format}. ")
+        string effect = size == sizeof(int) && value.Length == size ? Invariant($"gets {Decode(value)}") : "fails";
+        return Invariant($"{old.Path} held {Decode(old.Data.Span)} as a binary number of {size} bytes, and now holds {format}. ")
             + $"An application that reads it as a counter {effect}. To store a number in that format, set it again with {OptionOf(size)}.";
     }
 
     private static string OptionOf(int size) => size == sizeof(int) ? "--int32" : "--int64";
 
-    private static long Decode(Znode znode) =>
-        znode.Data.Length == sizeof(int) ? new Int32Format().Read(znode, seed: 0) : new Int64Format().Read(znode, seed: 0);
+    private static long Decode(ReadOnlySpan<byte> data) =>
+        data.Length == sizeof(int) ? BinaryPrimitives.ReadInt32BigEndian(data) : BinaryPrimitives.ReadInt64BigEndian(data);
 
     private static bool IsText(ReadOnlySpan<byte> value) =>
         SafeText.AsText(value) is { } text && !text.Any(static c => char.IsControl(c) && c is not ('\t' or '\r' or '\n'));

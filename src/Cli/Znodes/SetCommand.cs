@@ -2,6 +2,7 @@ using System.CommandLine;
 using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -59,12 +60,12 @@ internal sealed class SetCommand : CliCommand
         }
     }
 
-    /// <summary>Checks whether a number replaces a binary number in another format, which a counter would misread.</summary>
+    /// <summary>Checks whether a number replaces a binary number in another format, which a counter would misread or reject.</summary>
     private async Task<string?> FindMismatchAsync(
         Invocation call, CoordinationClient client, ZnodePath path, byte[] value, CancellationToken cancellationToken)
     {
         bool isBinary = _value.IsNumber(call);
-        if (!isBinary && (_value.IsBase64(call) || !BinaryNumber.IsDigits(value)))
+        if (!isBinary && (_value.IsBase64(call) || !ValueFormat.IsDigits(value)))
             return null;
 
         try

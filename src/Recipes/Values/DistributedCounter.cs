@@ -8,9 +8,10 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
 {
     private const int LongestGapMilliseconds = 50;
 
-    private static readonly CreateOptions WithParents = new() { CreateParents = true };
     private static readonly Int32Format Narrow = new();
     private static readonly Int64Format Wide = new();
+
+    private readonly ValueZnode _znode = new(context.Client, path, layout == CounterLayout.Int32 ? Narrow : Wide);
 
     public async ValueTask<long> GetAsync(CancellationToken cancellationToken = default)
     {
@@ -34,20 +35,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     public async ValueTask SetAsync(long value, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        ReadOnlyMemory<byte> data = Write(value);
-        while (true)
-        {
-            try
-            {
-                await context.Client.SetAsync(path, data, expectedVersion: null, cancellationToken);
-                return;
-            }
-            catch (ZnodeNotFoundException)
-            {
-                if (await TryWriteAsync(znode: null, data, cancellationToken) is not null)
-                    return;
-            }
-        }
+        await _znode.SetAsync(Write(value), cancellationToken);
     }
 
     /// <summary>
@@ -96,7 +84,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
                     return addition.Parts;
 
                 ReadOnlyMemory<byte> data = Write(after);
-                if (await TryWriteAsync(znode, data, cancellationToken) is { } stat)
+                if (await _znode.TryWriteAsync(znode?.Stat.Version, data, cancellationToken) is { } stat)
                 {
                     queue.Wrote(data, stat);
                     return addition.Parts;
@@ -116,20 +104,6 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     private long Read(Znode? znode) => znode is null ? 0 : layout == CounterLayout.Int32 ? Narrow.Read(znode, 0) : Wide.Read(znode, 0);
 
     private ReadOnlyMemory<byte> Write(long value) => layout == CounterLayout.Int32 ? Narrow.Write(checked((int)value)) : Wide.Write(value);
-
-    private async ValueTask<ZnodeStat?> TryWriteAsync(Znode? znode, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return znode is null
-                ? (await context.Client.CreateAsync(path, data, WithParents, cancellationToken)).Stat
-                : await context.Client.TrySetAsync(path, data, znode.Stat.Version, cancellationToken);
-        }
-        catch (Exception e) when (e is ZnodeExistsException or ZnodeNotFoundException)
-        {
-            return null;
-        }
-    }
 
     /// <summary>One attempt to add.</summary>
     /// <param name="Basis">The znode that was read, or null if it does not exist.</param>

@@ -31,7 +31,7 @@ public interface ISharedValue<T> : IObservable<Versioned<T>>, IAsyncDisposable
     /// <param name="expected">The previously read value and version.</param>
     /// <param name="value">The new value.</param>
     /// <param name="cancellationToken">A token to cancel the wait. A write that was already sent might still be applied.</param>
-    /// <returns>The new value and its version, or <see langword="null"/> if the value was changed in the meantime.</returns>
+    /// <returns>The new value and its version, or <see langword="null"/> if the value was changed or deleted in the meantime.</returns>
     /// <exception cref="OutcomeUnknownException">The connection was lost, and the value might have been written.</exception>
     ValueTask<Versioned<T>?> TrySetAsync(Versioned<T> expected, T value, CancellationToken cancellationToken = default);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using Coordination.Client;
@@ -11,10 +12,12 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     /// <summary>The version that the server treats as "any version". A znode really has this version after 2^32 - 1 writes.</summary>
     private const int AnyVersion = -1;
 
-    private static readonly CreateOptions WithParents = new() { CreateParents = true };
+    /// <summary>Less than a round trip. After a function that is this quick, another check would not narrow the window of an update.</summary>
+    private static readonly TimeSpan QuickChange = TimeSpan.FromMicroseconds(100);
 
     private readonly RecipeContext _context;
     private readonly ValueFormat<T> _format;
+    private readonly ValueZnode _znode;
     private readonly T _seed;
     private readonly IObservable<Versioned<T>> _views;
     private readonly AsyncSubject<bool> _disposed = new();
@@ -28,6 +31,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         _context = context;
         Path = path;
         _format = format;
+        _znode = new(context.Client, path, format);
         _seed = seed;
         _current = new(seed, 0, 0, Freshness.Suspended);
         _views = context.Client.Observe(path)
@@ -68,35 +72,26 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     {
         ArgumentNullException.ThrowIfNull(expected);
         await LeaveContext.Now();
-        return !IsOutdated(expected) && await TryWriteAsync(expected, _format.Write(value), cancellationToken) is { } stat
-            ? Written(value, stat)
-            : null;
+        ReadOnlyMemory<byte> data = _format.Write(value);
+        while (true)
+        {
+            ZnodeStat? latest = await LatestStatAsync(cancellationToken);
+            long revision = latest is { } found && !ValueZnode.IsOnlyParent(found) ? found.Mzxid : 0;
+            if (revision != expected.Revision)
+                return null;
+            if (await TryWriteAsync(latest, data, cancellationToken) is { } stat)
+                return Written(value, stat);
+
+            // A missing znode can have been created as a parent, which leaves the value unwritten.
+            if (latest is not null)
+                return null;
+        }
     }
 
     public async ValueTask<Versioned<T>> SetAsync(T value, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        ReadOnlyMemory<byte> data = _format.Write(value);
-        while (true)
-        {
-            try
-            {
-                return Written(value, await _context.Client.SetAsync(Path, data, expectedVersion: null, cancellationToken));
-            }
-            catch (ZnodeNotFoundException)
-            {
-                // The znode does not exist, so this write must create it.
-            }
-
-            try
-            {
-                return Written(value, (await _context.Client.CreateAsync(Path, data, WithParents, cancellationToken)).Stat);
-            }
-            catch (ZnodeExistsException)
-            {
-                // Another client created the znode first.
-            }
-        }
+        return Written(value, await _znode.SetAsync(_format.Write(value), cancellationToken));
     }
 
     public async ValueTask<Versioned<T>> UpdateAsync(Func<T, T> change, CancellationToken cancellationToken = default)
@@ -118,10 +113,15 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     {
         while (true)
         {
-            Versioned<T> read = ToValue(await queue.ReadAsync(cancellationToken), Freshness.Live);
-            T value = change(read.Value);
+            Znode? read = await queue.ReadAsync(cancellationToken);
+            long began = Stopwatch.GetTimestamp();
+            T value = change(ToValue(read, Freshness.Live).Value);
             ReadOnlyMemory<byte> data = _format.Write(value);
-            if (!IsOutdated(read) && await TryWriteAsync(read, data, cancellationToken) is { } stat)
+            bool needsCheck = read is not null && Stopwatch.GetElapsedTime(began) > QuickChange;
+            if (needsCheck && (await LatestStatAsync(cancellationToken))?.Mzxid != read!.Stat.Mzxid)
+                continue;
+
+            if (await TryWriteAsync(read?.Stat, data, cancellationToken) is { } stat)
             {
                 queue.Wrote(data, stat);
                 return Written(value, stat);
@@ -129,24 +129,23 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         }
     }
 
-    private async Task<ZnodeStat?> TryWriteAsync(Versioned<T> expected, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    /// <summary>
+    /// The server checks only a version, which starts again when a znode is deleted and re-created. A zxid never repeats, so callers compare
+    /// that first.
+    /// </summary>
+    private async Task<ZnodeStat?> LatestStatAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            if (!expected.IsWritten)
-                return (await _context.Client.CreateAsync(Path, data, WithParents, cancellationToken)).Stat;
-            if (expected.Version == AnyVersion)
-                throw new InvalidOperationException(OneLine(
-                    $"Cannot compare-and-set {Path} because its version is -1, which matches any version. Call SetAsync once first."));
-            return await _context.Client.TrySetAsync(Path, data, expected.Version, cancellationToken);
-        }
-        catch (Exception e) when (e is ZnodeExistsException or ZnodeNotFoundException)
-        {
-            return null;
-        }
+        await _context.Client.SyncAsync(Path, cancellationToken);
+        return await _context.Client.ExistsAsync(Path, cancellationToken);
     }
 
-    private Versioned<T> ToValue(Znode? znode, Freshness freshness) => znode is null
+    private Task<ZnodeStat?> TryWriteAsync(ZnodeStat? expected, ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
+        expected?.Version == AnyVersion
+            ? throw new InvalidOperationException(OneLine(
+                $"Cannot compare-and-set {Path} because its version is -1, which matches any version. Call SetAsync once first."))
+            : _znode.TryWriteAsync(expected?.Version, data, cancellationToken);
+
+    private Versioned<T> ToValue(Znode? znode, Freshness freshness) => znode is null || ValueZnode.IsOnlyParent(znode.Stat)
         ? new(_seed, 0, 0, freshness)
         : new(_format.Read(znode, _seed), znode.Stat.Version, znode.Stat.Mzxid, freshness);
 
@@ -178,20 +177,17 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         {
             bool afterGap = _followed == 0 || view.Freshness == Freshness.Resynced;
 
-            // _followed is the watched znode's czxid, or 0 if the cached value is too uncertain for TrySetAsync to fail without asking the
-            // server. That is the case if the first result after a resync is unreadable.
+            // _followed is the watched znode's czxid, or 0 if the cached revision cannot be compared with newer ones. That is the case if
+            // the first result after a resync is unreadable.
             _followed = read is null && afterGap ? 0 : view.Current?.Stat.Czxid ?? 0;
-            if (read is null || (read.IsWritten && !afterGap && read.Revision < _current.Revision))
+            if (read is null || (!afterGap && view.Current?.Stat.Mzxid < _current.Revision))
                 _current = _current with { Freshness = view.Freshness };
             else
                 _current = read;
         }
     }
 
-    /// <summary>
-    /// Marks the cached value as stale after the watch fails. Until the watch resumes, every compare-and-set is sent to the server instead
-    /// of being checked against the cached value first.
-    /// </summary>
+    /// <summary>Marks the cached value as stale after the watch fails.</summary>
     private void Suspend(Exception error)
     {
         lock (_gate)
@@ -199,12 +195,6 @@ internal sealed class SharedValue<T> : ISharedValue<T>
             _followed = 0;
             _current = _current with { Freshness = Freshness.Suspended };
         }
-    }
-
-    private bool IsOutdated(Versioned<T> value)
-    {
-        lock (_gate)
-            return _followed != 0 && _current.Revision > value.Revision;
     }
 
     /// <summary>

@@ -6,7 +6,23 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-internal abstract class ValueFormat<T>
+internal abstract class ValueFormat
+{
+    /// <summary>Whether data is a whole number in decimal digits, with any sign and surrounding white space.</summary>
+    public static bool IsDigits(ReadOnlySpan<byte> data) =>
+        data.Trim(" \t\r\n"u8).TrimStart("+-"u8) is [_, ..] digits && !digits.ContainsAnyExceptInRange((byte)'0', (byte)'9');
+
+    /// <summary>
+    /// Whether readers trust this data only above version 0, so that a new znode needs a second write. An empty znode at version 0 can be
+    /// a mere parent.
+    /// </summary>
+    public virtual bool IsAmbiguousAtVersionZero(ReadOnlySpan<byte> data) => data.IsEmpty;
+
+    protected static UnreadableValueException NumberIsText(Znode znode, string option) => new(
+        znode.Path, $"it is a number in text form, but a counter is binary. Set it again with SetAsync, or with 'coordination set {option}'");
+}
+
+internal abstract class ValueFormat<T> : ValueFormat
 {
     public abstract ReadOnlyMemory<byte> Write(T value);
 
@@ -67,9 +83,13 @@ internal sealed class Int32Format : ValueFormat<int>
         return data;
     }
 
+    // A healthy counter spells four digits from 808,464,432 on, so those count as text only in a znode that was created with them.
+    public override bool IsAmbiguousAtVersionZero(ReadOnlySpan<byte> data) => IsDigits(data);
+
     public override int Read(Znode znode, int seed) => znode.Data.Length switch
     {
         0 => seed,
+        int length when IsDigits(znode.Data.Span) && (length != sizeof(int) || znode.Stat.Version == 0) => throw NumberIsText(znode, "--int32"),
         sizeof(int) => BinaryPrimitives.ReadInt32BigEndian(znode.Data.Span),
         int length => throw new UnreadableValueException(znode.Path, Invariant($"expected a 4-byte integer but found {length} bytes")),
     };
@@ -88,6 +108,9 @@ internal sealed class Int64Format : ValueFormat<long>
     public override long Read(Znode znode, long seed) => znode.Data.Length switch
     {
         0 => seed,
+
+        // No counter gets here by counting: eight such bytes are a number above 6 * 10^17.
+        _ when IsDigits(znode.Data.Span) => throw NumberIsText(znode, "--int64"),
         sizeof(long) => BinaryPrimitives.ReadInt64BigEndian(znode.Data.Span),
         int length => throw new UnreadableValueException(znode.Path, Invariant($"expected an 8-byte integer but found {length} bytes")),
     };

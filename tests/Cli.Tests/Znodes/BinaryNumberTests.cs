@@ -15,7 +15,7 @@ public sealed class BinaryNumberTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Theory]
-    [InlineData(CounterLayout.Int64, 41, "20270001", "gets 3616445713391562801", "--int64")]
+    [InlineData(CounterLayout.Int64, 41, "20270001", "fails", "--int64")]
     [InlineData(CounterLayout.Int64, -1, "7", "fails", "--int64")]
     [InlineData(CounterLayout.Int32, 0x01354B41, "2027", "gets 842019383", "--int32")]
     public async Task Digits_that_replace_a_counter_are_stored_with_a_warning_whose_advice_repairs_it(

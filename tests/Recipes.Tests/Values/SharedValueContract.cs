@@ -166,6 +166,100 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
         Assert.Equal("7FFFFFFE", Convert.ToHexString((await _one.TryGetAsync(Path))!.Data.Span));
     }
 
+    /// <summary>Curator and release 0.10.0 create the parent as a container.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_value_has_its_seed_until_its_first_write_even_if_a_name_under_it_was_written(bool isContainer)
+    {
+        if (isContainer)
+            await _one.CreateAsync(Path, default, new() { Kind = CreateKind.Container, CreateParents = true });
+        await using ISharedValue<string> plan = _one.CreateSharedText(Path, "free");
+        await using ISharedValue<string> acme = _one.CreateSharedText(Path + "/acme");
+        Versioned<string> earlier = await plan.GetAsync();
+        await acme.SetAsync("gold");
+
+        Versioned<string> read = await plan.GetAsync();
+        Assert.Equal(("free", false), (read.Value, read.IsWritten));
+        Assert.NotNull(await plan.TrySetAsync(isContainer ? read : earlier, ""));
+        Assert.Null(await plan.TrySetAsync(read, "late"));
+        Assert.Equal("+", (await plan.UpdateAsync(static value => value + "+")).Value);
+        Assert.Equal("gold", (await acme.GetAsync()).Value);
+    }
+
+    [Fact]
+    public async Task An_update_and_a_watch_of_a_parent_start_from_its_seed()
+    {
+        await _one.CreateCounter(Path + "/acme").AddAsync(1);
+        await using ISharedValue<ReadOnlyMemory<byte>> plan = _one.CreateSharedBytes(Path, new byte[] { 1 });
+
+        Assert.Equal([1], (await plan.FirstAsync().Timeout(Hang.Limit).ToTask()).Value.ToArray());
+        Assert.Equal([1, 2], (await plan.UpdateAsync(static old => (byte[])[.. old.Span, 2])).Value.ToArray());
+    }
+
+    [Fact]
+    public async Task A_stored_empty_string_is_not_replaced_by_the_seed()
+    {
+        await _one.CreateAsync("/values/raw", default, new() { CreateParents = true });
+        await using ISharedValue<string> raw = _one.CreateSharedText("/values/raw", "free");
+        await using ISharedValue<string> set = _one.CreateSharedText("/values/set", "free");
+        await using ISharedValue<string> updated = _one.CreateSharedText("/values/updated", "free");
+        Versioned<string> written = await set.SetAsync("");
+        await updated.UpdateAsync(static _ => "");
+        await _one.CreateAsync("/values/set/acme");
+        await _one.CreateAsync("/values/updated/acme");
+
+        foreach (ISharedValue<string> value in (ISharedValue<string>[])[raw, set, updated])
+            Assert.True(await value.GetAsync() is { Value: "", IsWritten: true }, value.Path.Value);
+        Assert.NotNull(await set.TrySetAsync(written, "next"));
+    }
+
+    [Theory]
+    [InlineData("20270001", CounterLayout.Int64, "--int64")]
+    [InlineData("2027001\n", CounterLayout.Int64, "--int64")]
+    [InlineData("-20270\r\n", CounterLayout.Int64, "--int64")]
+    [InlineData("7", CounterLayout.Int64, "--int64")]
+    [InlineData("2027", CounterLayout.Int32, "--int32")]
+    [InlineData("202\n", CounterLayout.Int32, "--int32")]
+    public async Task A_counter_that_was_created_as_text_is_refused_until_it_is_set(string text, CounterLayout layout, string option)
+    {
+        await _one.CreateAsync(Path, text, new() { CreateParents = true });
+        IDistributedCounter counter = _one.CreateCounter(Path, layout);
+
+        Assert.Contains(option, (await Assert.ThrowsAsync<UnreadableValueException>(() => counter.AddAsync(1).AsTask())).Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<UnreadableValueException>(() => counter.GetAsync().AsTask());
+
+        Assert.Equal(text, (await _one.TryGetAsync(Path))!.ReadText());
+        await counter.SetAsync(2027);
+        Assert.Equal(2028, (await counter.AddAsync(1)).Value);
+    }
+
+    [Fact]
+    public async Task Digits_that_replace_a_64_bit_count_are_refused()
+    {
+        await using ISharedValue<long> count = _one.CreateSharedLongCount(Path);
+        await count.SetAsync(41);
+        await _one.SetAsync(Path, "20270001");
+
+        await Assert.ThrowsAsync<UnreadableValueException>(() => count.GetAsync().AsTask());
+    }
+
+    /// <summary>The bytes of 0x30303030 are the text "0000".</summary>
+    [Theory]
+    [InlineData(CounterLayout.Int32, 0x3030302F)]
+    [InlineData(CounterLayout.Int32, 0x30303030)]
+    [InlineData(CounterLayout.Int64, 0x30303030303030)]
+    public async Task A_counter_whose_bytes_resemble_digits_keeps_counting(CounterLayout layout, long start)
+    {
+        IDistributedCounter set = _one.CreateCounter(Path, layout);
+        IDistributedCounter added = _one.CreateCounter("/values/added", layout);
+        await set.SetAsync(start);
+        await added.AddAsync(start);
+
+        for (int i = 1; i <= 2; i++)
+            Assert.Equal((start + i, start + i), ((await set.AddAsync(1)).Value, (await added.AddAsync(1)).Value));
+    }
+
     private static async Task UntilAsync(IAsyncEnumerator<Versioned<int>> values, int wanted)
     {
         do
