@@ -60,7 +60,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     public async ValueTask<int> CountAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        return QueueItemName.InOrder(options.Kind, await context.Client.NamesAsync(Path, cancellationToken)).Count();
+        return (await context.Client.NamesAsync(Path, cancellationToken)).Count(name => QueueItemName.IsItem(options.Kind, name));
     }
 
     private async Task EnsureAsync(CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using Coordination.Protocol;
 
@@ -13,6 +14,8 @@ internal static class QueueItemName
     private const string SimplePrefix = "qn-";
     private const int SequenceDigits = 10;
     private const char Fence = '|';
+
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789ABCDEF");
 
     /// <summary>Returns the name of a new item, without the sequence number.</summary>
     /// <exception cref="ArgumentException">The priority, due time or ID is missing or does not match the kind of queue.</exception>
@@ -31,28 +34,48 @@ internal static class QueueItemName
 
     public static string WithoutSequence(string name) => name[..^SequenceDigits];
 
+    /// <summary>Whether a name has the prefix and the sequence number that a kind of queue uses, whatever is between them.</summary>
+    public static bool IsItem(QueueKind kind, string name)
+    {
+        string prefix = kind == QueueKind.Simple ? SimplePrefix : Prefix;
+        return name.StartsWith(prefix, StringComparison.Ordinal) && name.Length >= prefix.Length + SequenceDigits
+            && !name.AsSpan(^SequenceDigits).ContainsAnyExceptInRange('0', '9');
+    }
+
+    /// <summary>Whether a name is that of an item, but was written for another kind of queue.</summary>
+    public static bool IsOfOtherKind(QueueKind kind, string name) =>
+        !Fits(kind, name) && (IsItem(QueueKind.Fifo, name) || IsItem(QueueKind.Simple, name));
+
     /// <summary>Sorts the items of a queue into delivery order.</summary>
-    /// <param name="names">The children of the queue's path. Those that are not items are skipped.</param>
+    /// <param name="names">The children of the queue's path. Those that are not items of this kind are skipped.</param>
     /// <returns>The items, each with its due time in milliseconds since the Unix epoch.</returns>
     public static IEnumerable<(string Name, long DueAt)> InOrder(QueueKind kind, IEnumerable<string> names)
     {
-        string prefix = kind == QueueKind.Simple ? SimplePrefix : Prefix;
         bool byArrival = kind is QueueKind.Delay or QueueKind.Identified;
         return names
-            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && name.Length >= prefix.Length + SequenceDigits)
-            .Where(static name => !name.AsSpan(^SequenceDigits).ContainsAnyExceptInRange('0', '9'))
-            .Select(name => (Name: name, DueAt: kind == QueueKind.Delay ? DueAt(name) : 0))
+            .Where(name => Fits(kind, name))
+            .Select(name => (Name: name, DueAt: kind == QueueKind.Delay ? DueAt(PlaceOf(name)) ?? 0 : 0))
             .OrderBy(static item => item.DueAt)
             .ThenBy(item => byArrival ? item.Name[^SequenceDigits..] : item.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>Parses an item's due time. An item without one, such as one that Curator has requeued, is due immediately.</summary>
-    private static long DueAt(string name)
+    private static bool Fits(QueueKind kind, string name) => IsItem(kind, name) && (kind == QueueKind.Simple || Fits(kind, PlaceOf(name)));
+
+    private static bool Fits(QueueKind kind, ReadOnlySpan<char> place) => kind switch
     {
-        ReadOnlySpan<char> place = name.AsSpan(Prefix.Length, name.Length - Prefix.Length - SequenceDigits);
-        return place is [Fence, .., Fence]
-            && long.TryParse(place[1..^1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long due)
-                ? due
-                : 0;
-    }
+        // Curator requeues an item without its priority or due time. It is then due immediately.
+        _ when place.IsEmpty => true,
+        QueueKind.Priority => place is ['0' or '1', .. { Length: 8 } priority] && !priority.ContainsAnyExcept(HexDigits),
+        QueueKind.Delay => DueAt(place) is not null,
+        QueueKind.Identified => place is [Fence, .., Fence],
+        _ => false,
+    };
+
+    /// <summary>Returns the priority, due time or ID in a name, without the sign of a sequence number that has overflowed.</summary>
+    private static ReadOnlySpan<char> PlaceOf(string name) => name.AsSpan()[Prefix.Length..^SequenceDigits].TrimEnd('-');
+
+    private static long? DueAt(ReadOnlySpan<char> place) =>
+        place is [Fence, .. { Length: >= 8 and <= 16 } digits, Fence] && !digits.ContainsAnyExcept(HexDigits)
+            ? long.Parse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)
+            : null;
 }

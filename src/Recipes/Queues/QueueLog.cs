@@ -20,4 +20,9 @@ internal static partial class QueueLog
 
     [LoggerMessage(3453, LogLevel.Warning, "Failed to dispose the queue item {Path}. It may still be locked.")]
     public static partial void QueueItemNotReleased(this ILogger logger, ZnodePath path, Exception exception);
+
+    [LoggerMessage(3460, LogLevel.Warning,
+        "The name of the queue item {Path} does not fit a {Kind} queue, so this consumer leaves it. "
+        + "Set QueueOptions.Kind to the same value in every producer and consumer.")]
+    public static partial void QueueItemOfOtherKind(this ILogger logger, ZnodePath path, QueueKind kind);
 }

@@ -18,6 +18,7 @@ internal sealed class QueueReader : IDisposable
     private readonly HashSet<string> _unreadable = new(StringComparer.Ordinal);
     private readonly Queue<(string Name, long DueAt)> _known = new();
     private HashSet<string> _locked = [];
+    private HashSet<string> _ofOtherKind = [];
     private (string Name, long DueAt)[] _listing = [];
     private volatile bool _isListingStale = true;
 
@@ -95,10 +96,19 @@ internal sealed class QueueReader : IDisposable
             IReadOnlyList<string> names = await _context.Client.NamesAsync(_path, cancellationToken);
             _listing = [.. QueueItemName.InOrder(_kind, names)];
             _retries.KeepOnly(names);
+            ReportOtherKinds(names);
         }
 
         foreach ((string Name, long DueAt) item in _listing)
             _known.Enqueue(item);
+    }
+
+    private void ReportOtherKinds(IReadOnlyList<string> names)
+    {
+        HashSet<string> reported = _ofOtherKind;
+        _ofOtherKind = new(names.Where(name => QueueItemName.IsOfOtherKind(_kind, name)), StringComparer.Ordinal);
+        foreach (string name in _ofOtherKind.Where(name => !reported.Contains(name)))
+            _context.Logger.QueueItemOfOtherKind(_path / name, _kind);
     }
 
     /// <summary>Tries only one due item, so that items which the server refuses to return cannot keep the others waiting.</summary>
