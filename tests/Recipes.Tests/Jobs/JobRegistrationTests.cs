@@ -66,10 +66,8 @@ public sealed class JobRegistrationTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("0 0 9 ? * 2-6", "Quartz.*Tue 2030-01-01 09:00.*Wed 2030-01-02.*Thu 2030-01-03")]
-    [InlineData("0 0 9 ? * 6#3", "Quartz")]
     [InlineData("0 9 * * ? *", "EventBridge")]
-    [InlineData("0 9 1 * MON", "Unix")]
+    [InlineData("0 9 1 * MON", "Unix.*Mon 2030-04-01 09:00.*Mon 2030-07-01.*Mon 2031-09-01")]
     [InlineData("0 0 9 ? * FRI#3", "^$")]
     [InlineData("0 0 9 1 * ?", "^$")]
     [InlineData("0 9 * * 1-5", "^$")]

@@ -52,6 +52,29 @@ public sealed class JobScheduleTests
     public void White_space_does_not_change_a_schedule(string cron) => Assert.Equal("0 2 * * *", JobSchedule.Parse(cron).Text);
 
     [Theory]
+    [InlineData("0 0 2 ? * MON", "0 0 2 * * 1")]
+    [InlineData("0 0 2 ? * FRI#3", "0 0 2 * * 5#3")]
+    [InlineData("0 0 2 ? * FRIL", "0 0 2 * * 5L")]
+    [InlineData("0 0 2 ? * */2", "0 0 2 * * 0,2,4,6")]
+    [InlineData("0 0 2 2 * ?", "0 0 2 2 * *")]
+    public void A_question_mark_without_a_numeric_weekday_means_any_day(string cron, string same) =>
+        Assert.Equal(JobSchedule.Parse(same).After(DateTimeOffset.UnixEpoch), JobSchedule.Parse(cron).After(DateTimeOffset.UnixEpoch));
+
+    [Fact]
+    public void A_stored_schedule_with_an_ambiguous_weekday_keeps_its_meaning()
+    {
+        var tuesday = new DateTimeOffset(2027, 1, 5, 2, 0, 0, TimeSpan.Zero);
+        DateTimeOffset now = tuesday.AddDays(1);
+        JobRecord record = new JobRules(JobSchedule.Parse("@yearly"), skipsMissedRuns: false, "a").Create(now) with { Schedule = "0 0 2 ? * 2" };
+
+        Assert.Single(JobRequests.Rerun(record, [], tuesday, now).Attempts!.Pending);
+        Assert.Contains(
+            "not a past occurrence",
+            Assert.Throws<ArgumentException>(() => JobRequests.Rerun(record, [], tuesday.AddDays(-1), now)).Message,
+            StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("report", "", "five fields")]
     [InlineData("report", "0 2 * *", "five fields")]
     [InlineData("report", "00:05:00", "five fields")]
@@ -60,6 +83,11 @@ public sealed class JobScheduleTests
     [InlineData("report", "@reboot", "five fields")]
     [InlineData("report", "H 2 * * *", "H is not supported")]
     [InlineData("report", "0 0 30 2 *", "matches no date")]
+    [InlineData("report", "0 0 2 ? * 2", "MON")]
+    [InlineData("report", "0 2 ? * 2-6", "MON")]
+    [InlineData("report", "0 0 2 ? * 6#3", "MON")]
+    [InlineData("report", "0 0 2 ? * 6L", "MON")]
+    [InlineData("report", "0 0 2 ? * MON,3/2", "MON")]
     [InlineData("/jobs/report", "@daily", "slash")]
     [InlineData("report ", "@daily", "white space")]
     [InlineData("..", "@daily", "not a valid job name")]
