@@ -59,7 +59,7 @@ internal static class JobRequests
 
         JobSchedule schedule = record.Schedule.Split(' ') is ["every", var text] && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var period)
             ? JobSchedule.Every(period)
-            : JobSchedule.Parse(record.Schedule) with { Zone = zone };
+            : JobSchedule.ParseStored(record.Schedule) with { Zone = zone };
         return schedule.After(time.AddTicks(-1)) == time;
     }
 }
