@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -29,7 +30,9 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
         Bind(configuration.GetSection(Name), configuration, services.GetService<IHostEnvironment>(), options);
         options.ConnectionString = SettingSources.Latest(configuration, EntryKey, SectionKey) ?? options.ConnectionString;
 
-        if (CoordinationBuilder.EndpointOf(services, key: null) is not { } server || SettingsDirectoryRules.IsDeployed(options, server, services))
+        if (CoordinationBuilder.EndpointOf(services, key: null) is not { } server)
+            return;
+        if (server is IEmbeddedEndpoint && options.ConnectionString.Length > 0 && !new EmbeddedServerRules(services, key: null).ReplacesAddress)
             return;
 
         // Clear the settings meant for the configured servers now, so that code can still supply those that the embedded server needs.

@@ -13,6 +13,8 @@ internal sealed class CoordinationOptionsValidator(string optionsName, IServiceP
             return ValidateOptionsResult.Skip;
 
         List<string> violations = [.. CoordinationOptionsRules.Violations(options)];
+        if (new EmbeddedServerRules(services, key).FindConflict(options) is { } conflict)
+            violations.Add(conflict);
         bool needsFolder = options.ConnectionString.Length > 0 && BuildTool.Current is null;
         if (needsFolder && options.Folder?.Violation(options.Tls) is { } unreadable)
             violations.Add(unreadable);

@@ -18,7 +18,8 @@ public static class CoordinationServiceCollectionExtensions
     /// Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless you have only the services or the client package.
     /// Options are bound from the <c>Coordination</c> section. Of <c>ConnectionStrings:Coordination</c> and the section's connection string,
     /// the one from the later configuration source is used. If an in-process server is registered as <see cref="ICoordinationEndpoint"/>,
-    /// the client connects to it and ignores the settings that are meant for the configured servers.
+    /// the client connects to it and ignores the settings that are meant for the configured servers. With
+    /// <c>AddEmbeddedCoordinationServer</c> outside development and tests, a connection string fails the start instead.
     /// <c>Coordination:SettingsDirectory</c> names a folder from <c>coordination app add</c>, whose settings override those of settings files.
     /// </remarks>
     /// <param name="services">The service collection.</param>
@@ -122,7 +123,7 @@ public static class CoordinationServiceCollectionExtensions
         SettingsDirectoryRules.AddTo(builder);
         options.PostConfigure(static o => o.Folder?.UseSecretFiles(o.Tls));
         options.PostConfigure<IServiceProvider>(SettingsDirectoryRules.ChooseAddress);
-        options.PostConfigure<IServiceProvider>((o, s) => new EmbeddedServerRules(s, builder).Apply(o));
+        options.PostConfigure<IServiceProvider>((o, s) => new EmbeddedServerRules(s, key).Apply(o));
         options.PostConfigure<IServiceProvider>(static (o, s) => TlsFileLocator.SearchContentRoot(o.Tls, s));
         options.ValidateOnStart();
         if (BuildTool.Current is not null)
@@ -148,7 +149,7 @@ public static class CoordinationServiceCollectionExtensions
     {
         CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(builder.OptionsName);
         CoordinationHooks hooks = services.GetRequiredService<IOptionsMonitor<CoordinationHooks>>().Get(builder.OptionsName);
-        hooks = new EmbeddedServerRules(services, builder).Apply(hooks, options);
+        hooks = new EmbeddedServerRules(services, builder.ServiceKey).Apply(hooks, options);
         SettingsDirectoryRules.WarnOfUnknownSource(options, services);
         IHostedServer? hosted = BuildTool.Current is null && options.ConnectionString.Length > 0 ? HostedServerOf(services, builder) : null;
         hosted?.StartIfEarly();

@@ -1,30 +1,42 @@
 using Coordination.Protocol;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Client;
 
-/// <summary>Adapts a client's production settings to the host's embedded server, so that a test neither fails nor reaches production.</summary>
-internal sealed class EmbeddedServerRules(IServiceProvider services, CoordinationBuilder client)
+/// <summary>
+/// Decides whether a client uses the host's embedded server, and adapts its production settings to that server. A test must not reach
+/// production, and a deployed instance must not replace the shared servers with its own.
+/// </summary>
+internal sealed class EmbeddedServerRules(IServiceProvider services, object? key)
 {
-    private readonly IEmbeddedEndpoint? _server = CoordinationBuilder.EndpointOf(services, client.ServiceKey) as IEmbeddedEndpoint;
+    private readonly IEmbeddedEndpoint? _server = CoordinationBuilder.EndpointOf(services, key) as IEmbeddedEndpoint;
 
-    private ILogger Logger => CoordinationBuilder.LoggerOf(services);
+    /// <summary>Whether the embedded server takes the place of the client's address, if it has one.</summary>
+    public bool ReplacesAddress => IsForThisClient && (_server is { IsPerHost: false } || BuildTool.Current is not null || IsDevelopmentOrTest);
+
+    private IHostEnvironment? Host => services.GetService<IHostEnvironment>();
+
+    private bool IsDevelopmentOrTest => Host is { } host && (host.IsDevelopment() || NamesTest(host.EnvironmentName));
+
+    // A host can embed a server for one client, which then has no address, and use a real ensemble with another.
+    private bool IsForThisClient => _server is not null && !services.GetServices<CoordinationBuilder>().Any(other =>
+        other.OptionsName != CoordinationBuilder.NameOf(key)
+        && ReferenceEquals(CoordinationBuilder.EndpointOf(services, other.ServiceKey), _server)
+        && !HasAddress(OptionsAsWritten(other.OptionsName)));
 
     public void Apply(CoordinationOptions options)
     {
         // The application itself may be running with the server's port and data. The host validates these options before it starts the server.
         if (BuildTool.Current is not null)
             _server?.Isolate();
-        if (options.ConnectionString.Length > 0 && !Replaces(options.ConnectionString, options.Folder))
+        if (options.ConnectionString.Length > 0 && !ReplacesAddress)
             return;
 
         options.WasRedirected = HasAddress(options);
         if (options.WasRedirected)
-            LogRedirection();
+            CoordinationBuilder.LoggerOf(services).ConnectionStringIgnored();
         options.ConnectionString = "";
         if (_server is { Authenticates: false })
             RemoveSecurity(options, _server.IsTemporary);
@@ -35,6 +47,18 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
         options.ConnectionString.Length == 0 && _server is { Authenticates: false }
             ? hooks with { ConfigureTls = null, ChooseAccess = path => Usable(hooks.ChooseAccess?.Invoke(path)) }
             : hooks;
+
+    /// <summary>Returns an error if a client's final options have an address although the embedded server is for that client, or null.</summary>
+    public string? FindConflict(CoordinationOptions options) => options.ConnectionString.Length > 0 && IsForThisClient
+        ? $"The client has the connection string '{options.ConnectionString}', and the application also calls AddEmbeddedCoordinationServer "
+            + (Host is { } host ? $"in the environment '{host.EnvironmentName}'. " : "without a host environment. ")
+            + "An embedded server gives each instance its own locks, leaders and data. In a deployment, remove that call. In a test, use the "
+            + "Development environment or one with 'Test' in its name, or call UseEmbeddedCoordinationServer."
+        : null;
+
+    /// <summary>Ignores case only at the start of a word, so that "e2e-test" matches and "latest" does not.</summary>
+    private static bool NamesTest(string environment) => Enumerable.Range(0, environment.Length).Any(at => environment.AsSpan(at).StartsWith(
+        "Test", at > 0 && char.IsLetter(environment[at - 1]) ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase));
 
     private static IReadOnlyList<Acl>? Usable(IReadOnlyList<Acl>? acl) =>
         acl?.Any(static entry => entry.Scheme is "x509" or "sasl") == true ? Acl.Open : acl;
@@ -63,37 +87,6 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, Coordinatio
         if (mayHaveHadIdentity)
             options.Credentials.Add(CoordinationCredential.Digest("embedded", "embedded"));
     }
-
-    private void LogRedirection()
-    {
-        Logger.ConnectionStringIgnored();
-        if (_server is not { IsPerHost: true } || services.GetService<IHostEnvironment>() is not { } host)
-            return;
-        if (host.IsProduction() || host.IsStaging())
-            Logger.EnsembleReplaced(host.EnvironmentName);
-    }
-
-    private bool Replaces(string connectionString, SettingsDirectory? folder)
-    {
-        if (_server is null || IsServerForAnotherClient())
-            return false;
-
-        // Compare values, because the application can read the setting itself and pass it to any overload.
-        bool isConfigured = connectionString == folder?.Address
-            || services.GetService<IConfiguration>()?.AsEnumerable().Any(setting => setting.Value == connectionString) == true;
-
-        // A deployed application can keep its embedded server as a fallback for development. Using it would give each instance its own locks.
-        bool mayBeDeployed = _server.IsPerHost && services.GetService<IHostEnvironment>()?.IsDevelopment() != true;
-        if (isConfigured && !mayBeDeployed)
-            return true;
-
-        Logger.EmbeddedServerUnused();
-        return false;
-    }
-
-    // A host can embed a server for one client, which then has no address, and use a real ensemble with another.
-    private bool IsServerForAnotherClient() =>
-        services.GetServices<CoordinationBuilder>().Any(other => other != client && !HasAddress(OptionsAsWritten(other.OptionsName)));
 
     private CoordinationOptions OptionsAsWritten(string name) =>
         new OptionsFactory<CoordinationOptions>(services.GetServices<IConfigureOptions<CoordinationOptions>>(), []).Create(name);

@@ -31,10 +31,6 @@ internal static class SettingSources
     public static bool IsFromOtherThanFile(IConfiguration? configuration, string key) =>
         SupplierOf(configuration, key) is not (null or FileConfigurationProvider or StreamConfigurationProvider);
 
-    // The provider's type is public, but in a package that the client does not otherwise need.
-    public static bool IsFromVariable(IConfiguration? configuration, string key) =>
-        SupplierOf(configuration, key)?.GetType().Name == "EnvironmentVariablesConfigurationProvider";
-
     /// <summary>Returns the type of the provider that supplied a key, if it is of an unknown kind and could hide a settings file.</summary>
     public static Type? UnknownSupplierOf(IConfiguration configuration, string key)
     {

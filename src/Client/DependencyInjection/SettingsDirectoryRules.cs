@@ -1,4 +1,3 @@
-using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -81,16 +80,6 @@ internal static class SettingsDirectoryRules
         if (!isIntended && keys.Length > 0 && SettingSources.UnknownSupplierOf(host, keys[0]) is { } provider)
             CoordinationBuilder.LoggerOf(services).SettingsDirectoryOverridden(keys[0], provider.Name, folder.Setting);
     }
-
-    /// <summary>
-    /// Whether the folder takes precedence over the host's own embedded server. A test can run in the Production environment too, but it
-    /// does not name the folder in a variable.
-    /// </summary>
-    public static bool IsDeployed(CoordinationOptions options, ICoordinationEndpoint server, IServiceProvider services) =>
-        options.Folder is { } folder
-        && server is IEmbeddedEndpoint { IsPerHost: true }
-        && services.GetService<IHostEnvironment>()?.IsDevelopment() != true
-        && SettingSources.IsFromVariable(services.GetService<IConfiguration>(), folder.Setting);
 
     /// <summary>Returns an error if <c>Coordination:SettingsDirectory</c> is set but no client uses a folder, or null.</summary>
     public static string? FindUnused(IServiceProvider services)

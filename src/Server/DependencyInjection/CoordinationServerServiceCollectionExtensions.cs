@@ -95,8 +95,9 @@ public static class CoordinationServerServiceCollectionExtensions
         services.AddCoordinationServer(section).AddSingleton(new HostedServerStart(startEarly));
 
     /// <summary>
-    /// Runs an embedded server for the lifetime of the host and registers its address. A client in the same host connects to it unless the
-    /// client has its own connection string. In the Development environment, it also replaces one that comes from configuration.
+    /// Runs an embedded server for the lifetime of the host and registers its address. In the Development environment, and in one with
+    /// "Test" in its name, every client of the host connects to it. Elsewhere, a client that also has a connection string fails the start.
+    /// If one of several clients has no connection string, only that client uses the server.
     /// Calling this method again configures the same server.
     /// </summary>
     /// <param name="services">The host's services.</param>

@@ -13,13 +13,11 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
 {
     private readonly ObservedTimeProvider _clock = new();
     private readonly IHost _host;
-    private readonly string _address;
 
     public MisconfigurationTests(ServerFixture server)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        _address = server.Server.ConnectionString + ServerFixture.NewChroot();
-        builder.AddCoordination(_address).AddHealthCheck().UseTestClock();
+        builder.AddCoordination(server.Server.ConnectionString + ServerFixture.NewChroot()).AddHealthCheck().UseTestClock();
         builder.Services.AddSingleton<TimeProvider>(_clock);
         builder.Logging.AddFakeLogging();
         _host = builder.Build();
@@ -101,23 +99,6 @@ public sealed class MisconfigurationTests : IClassFixture<ServerFixture>, IAsync
         await Assert.ThrowsAsync<InvalidOperationException>(() => strict.AcquireReadLockAsync().AsTask());
         await Assert.ThrowsAsync<InvalidOperationException>(() => strict.AcquireWriteLockAsync().AsTask());
         await LoggedAsync(3013, "Naming to Medallion");
-    }
-
-    [Theory]
-    [InlineData("Production", true)]
-    [InlineData("Development", false)]
-    public void An_embedded_server_that_replaces_the_ensemble_warns_in_production(string environment, bool warns)
-    {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
-        builder.Configuration["ConnectionStrings:Coordination"] = _address;
-        builder.AddCoordination();
-        builder.Services.AddEmbeddedCoordinationServer();
-        builder.Logging.AddFakeLogging();
-        using IHost host = builder.Build();
-
-        host.Services.GetRequiredService<ICoordinationClient>();
-
-        Assert.Equal(warns, host.Services.GetFakeLogCollector().GetSnapshot().Any(static record => record.Id.Name == "EnsembleReplaced"));
     }
 
     private async Task LoggedAsync(int id, string text)

@@ -118,6 +118,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     {
         await WriteAsync("/config/Prices/Vat", "21");
         HostApplicationBuilder builder = NewBuilder(("Coordination:Tls:Enabled", "true"));
+        builder.Environment.EnvironmentName = "Testing";
         builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad).AddLiveOptions<Prices>("Prices");
         builder.Services.AddEmbeddedCoordinationServer();
         using IHost host = builder.Build();

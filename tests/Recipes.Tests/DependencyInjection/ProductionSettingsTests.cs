@@ -62,7 +62,7 @@ public sealed class ProductionSettingsTests
     public async Task An_embedded_server_works_with_production_settings(string overload)
     {
         HostApplicationBuilder builder = ProductionBuilder();
-        builder.Environment.EnvironmentName = overload == "default" ? Environments.Production : Environments.Development;
+        builder.Environment.EnvironmentName = overload == "default" ? "Testing" : Environments.Development;
         object? key = Register(builder, overload).UseTestClock()
             .ConfigureTls(static _ => throw new InvalidOperationException("There is no certificate store."))
             .ConfigureAccess(static path => path == "/private" ? [Acl.Creator[0] with { Scheme = "x509", Id = "CN=orders" }] : null)
@@ -93,23 +93,6 @@ public sealed class ProductionSettingsTests
         using IHost host = builder.Build();
 
         Assert.Equal(DefaultAccess.Creator, OptionsOf(host).DefaultAccess);
-    }
-
-    [Theory]
-    [InlineData("section", "Production")]
-    [InlineData("string", "Production")]
-    [InlineData("delegate", "Staging")]
-    [InlineData("named", "eu-west")]
-    [InlineData("keyed", "Production")]
-    public void A_deployed_client_with_its_own_address_stays_on_its_ensemble_beside_an_embedded_server(string overload, string environment)
-    {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
-        builder.Configuration["Coordination:ConnectionString"] = builder.Configuration["ConnectionStrings:zk"] = Production;
-        object? key = Register(builder, overload).ServiceKey;
-        builder.Services.AddEmbeddedCoordinationServer();
-        using IHost host = builder.Build();
-
-        Assert.Equal(Production, OptionsOf(host, key as string).ConnectionString);
     }
 
     [Theory]
@@ -149,16 +132,6 @@ public sealed class ProductionSettingsTests
         using IHost host = builder.Build();
 
         Assert.Equal(("", second), (OptionsOf(host).ConnectionString, OptionsOf(host, "zk").ConnectionString));
-    }
-
-    [Fact]
-    public void An_address_written_in_code_takes_precedence_over_the_embedded_server()
-    {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
-        builder.AddCoordination(Production).Services.AddEmbeddedCoordinationServer();
-        using IHost host = builder.Build();
-
-        Assert.Equal(Production, OptionsOf(host).ConnectionString);
     }
 
     [Fact]

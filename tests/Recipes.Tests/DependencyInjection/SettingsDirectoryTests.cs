@@ -188,17 +188,13 @@ public sealed class SettingsDirectoryTests : IDisposable
     [MemberData(nameof(Overloads))]
     public void A_deployed_client_never_falls_back_to_its_embedded_server(string overload)
     {
-        Assert.Equal(Production, OptionsOf(Deployed(), overload).ConnectionString);
+        Assert.Contains(Production, Assert.Throws<OptionsValidationException>(() => OptionsOf(Deployed(), overload)).Message, StringComparison.Ordinal);
         Directory.Delete(Folder, recursive: true);
         Assert.Throws<OptionsValidationException>(() => OptionsOf(Deployed(), overload));
 
         HostApplicationBuilder Deployed()
         {
             HostApplicationBuilder builder = Builder();
-
-            // The indexer writes to every source, so the test need not change the process's variables.
-            builder.Configuration.AddEnvironmentVariables("NO_SUCH_PREFIX_");
-            builder.Configuration[Setting] = Folder;
             builder.Services.AddEmbeddedCoordinationServer();
             return builder;
         }
@@ -208,6 +204,7 @@ public sealed class SettingsDirectoryTests : IDisposable
     public void A_test_host_outside_Development_does_not_reach_the_servers_of_the_folder()
     {
         HostApplicationBuilder builder = Builder();
+        builder.Environment.EnvironmentName = "Testing";
         builder.Services.AddEmbeddedCoordinationServer();
 
         Assert.Empty(OptionsOf(builder).ConnectionString);

@@ -62,6 +62,8 @@ public sealed class SourceOptionTests : HostFixture
     {
         await WriteAsync("/config/Db", "1");
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        if (hasAddress)
+            builder.Services.AddKeyedCoordination("local");
         builder.Services.AddEmbeddedCoordinationServer().AddCoordination(hasAddress ? Server.ConnectionString : "").UseTestClock()
             .AddConfiguration("/config", static source => (source.LoadImmediately, source.ConnectTimeout) = (true, Hang.Limit));
         Assert.Equal(expected, builder.Configuration["Db"]);

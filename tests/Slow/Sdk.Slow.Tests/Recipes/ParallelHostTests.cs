@@ -29,7 +29,7 @@ public sealed class ParallelHostTests
 
         async Task<string?> BuildAsync()
         {
-            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Testing" });
             builder.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
             builder.AddCoordination().AddConfiguration("/config");
             if (hasOwnServer)

@@ -1,0 +1,134 @@
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>A test never reaches the application's real servers, and a deployed instance never replaces them with its own.</summary>
+public sealed class EmbeddedServerRuleTests
+{
+    private const string Address = "production.invalid:2281/orders";
+
+    private static readonly string[] Registrations = ["default", "section", "named", "keyed", "code", "code over default"];
+
+    [Theory]
+    [InlineData("Development")]
+    [InlineData("Test")]
+    [InlineData("testing")]
+    [InlineData("IntegrationTests")]
+    [InlineData("E2E-TEST")]
+    public void Every_client_uses_the_embedded_server_in_development_and_tests(string environment) => Assert.All(Registrations, registration =>
+    {
+        HostApplicationBuilder builder = Builder(environment);
+        string? name = Register(builder, registration);
+        builder.Services.AddEmbeddedCoordinationServer();
+        using IHost host = builder.Build();
+
+        Assert.Empty(AddressOf(host.Services, name));
+    });
+
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Staging")]
+    [InlineData("eu-west")]
+    [InlineData("Latest")]
+    public Task Elsewhere_a_client_with_an_address_fails_the_start(string environment) => Assert.AllAsync(Registrations, async registration =>
+    {
+        HostApplicationBuilder builder = Builder(environment);
+        Register(builder, registration);
+        builder.Services.AddEmbeddedCoordinationServer();
+        using IHost host = builder.Build();
+
+        string message = (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message;
+
+        Assert.All([Address, "AddEmbeddedCoordinationServer", environment], part => Assert.Contains(part, message, StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public void A_configuration_source_fails_the_build_of_such_a_host()
+    {
+        HostApplicationBuilder builder = Builder("Production");
+        builder.AddCoordination().AddConfiguration("/config").Services.AddEmbeddedCoordinationServer();
+
+        Assert.Contains("AddEmbeddedCoordinationServer", Assert.ThrowsAny<Exception>(builder.Build).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_container_without_an_environment_refuses_an_address_too()
+    {
+        await using ServiceProvider services =
+            new ServiceCollection().AddEmbeddedCoordinationServer().AddCoordination(Address).Services.BuildServiceProvider();
+
+        var refusal = Assert.Throws<OptionsValidationException>(services.GetRequiredService<ICoordinationClient>);
+
+        Assert.Contains("UseEmbeddedCoordinationServer", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_test_whose_application_has_its_address_in_code_writes_to_the_embedded_server()
+    {
+        await using EmbeddedServer real = await FrozenTime.StartServerAsync(), shared = await FrozenTime.StartServerAsync();
+        await using CoordinationClient ofReal = TestClient.Create(real.ConnectionString), ofShared = TestClient.Create(shared.ConnectionString);
+        HostApplicationBuilder builder = Builder("Production");
+        builder.AddCoordination(real.ConnectionString).UseTestClock().Services.UseEmbeddedCoordinationServer(shared);
+        using IHost host = builder.Build();
+
+        await host.Services.GetRequiredService<ICoordinationClient>().CreateAsync("/counter");
+
+        Assert.Null(await ofReal.ExistsAsync("/counter"));
+        Assert.NotNull(await ofShared.ExistsAsync("/counter"));
+    }
+
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Development")]
+    public void Only_the_client_without_an_address_uses_the_embedded_server(string environment) => Assert.All(Registrations, registration =>
+    {
+        HostApplicationBuilder builder = Builder(environment);
+        string? name = Register(builder, registration);
+        builder.Services.AddEmbeddedCoordinationServer().AddKeyedCoordination("local");
+        using IHost host = builder.Build();
+
+        Assert.Equal((Address, ""), (AddressOf(host.Services, name), AddressOf(host.Services, "local")));
+    });
+
+    [Fact]
+    public void A_build_tool_uses_the_embedded_server_in_every_environment()
+    {
+        BuildTool.Simulated.Value = BuildTool.OpenApi;
+        HostApplicationBuilder builder = Builder("Production");
+        builder.AddCoordination().Services.AddEmbeddedCoordinationServer();
+        using IHost host = builder.Build();
+
+        Assert.Empty(AddressOf(host.Services, name: null));
+    }
+
+    private static HostApplicationBuilder Builder(string environment)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
+        builder.Configuration["Coordination:ConnectionString"] = builder.Configuration["ConnectionStrings:zk"] = Address;
+        return builder;
+    }
+
+    private static string? Register(HostApplicationBuilder builder, string registration)
+    {
+        if (registration.StartsWith("code", StringComparison.Ordinal))
+            builder.Configuration["Coordination:ConnectionString"] = builder.Configuration["ConnectionStrings:zk"] = null;
+        ICoordinationBuilder client = registration switch
+        {
+            "section" => builder.Services.AddCoordination(builder.Configuration.GetSection("Coordination")),
+            "named" => builder.AddCoordinationClient("zk"),
+            "keyed" => builder.AddKeyedCoordinationClient("zk"),
+            "code" => builder.AddCoordination(Address),
+            "code over default" => builder.AddCoordination().Services.AddCoordination(Address),
+            _ => builder.AddCoordination(),
+        };
+        return client.ServiceKey as string;
+    }
+
+    private static string AddressOf(IServiceProvider services, string? name) =>
+        services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(name).ConnectionString;
+}
