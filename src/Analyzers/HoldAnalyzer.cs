@@ -5,16 +5,12 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>
-/// Reports handles that are never released (COORD001), and code that never detects the loss of a handle (COORD003) or detects it too late
-/// (COORD006).
-/// </summary>
+/// <summary>Reports handles that are never released (COORD001), and code that never detects the loss of a handle (COORD003).</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class HoldAnalyzer : DiagnosticAnalyzer
 {
     /// <inheritdoc/>
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } =
-        [Rules.ReleaseHolds, Rules.WatchHolds, Rules.LinkThroughHandle];
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [Rules.ReleaseHolds, Rules.WatchHolds];
 
     /// <inheritdoc/>
     public override void Initialize(AnalysisContext context)
@@ -31,8 +27,6 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
     private static void OnCall(OperationAnalysisContext context)
     {
         var call = (IInvocationOperation)context.Operation;
-        if (call.TargetMethod is { Name: "CreateLinkedTokenSource", ContainingType.Name: "CancellationTokenSource" })
-            ReportLostTokens(context, call);
         if (!Library.Acquires(call.TargetMethod) || IsExpectation(call))
             return;
 
@@ -46,15 +40,6 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
         };
         if (rule is not null)
             context.ReportDiagnostic(Diagnostic.Create(rule, call.Syntax.GetLocation(), call.TargetMethod.Name));
-    }
-
-    private static void ReportLostTokens(OperationAnalysisContext context, IInvocationOperation link)
-    {
-        foreach (IOperation token in link.Arguments.SelectMany(static argument => argument.Value.Elements()))
-        {
-            if (token is IPropertyReferenceOperation { Property: { Name: "HandleLostToken" } property } && Library.Declares(property))
-                context.ReportDiagnostic(Diagnostic.Create(Rules.LinkThroughHandle, token.Syntax.GetLocation()));
-        }
     }
 
     private static DiagnosticDescriptor? Analyze(IInvocationOperation call, IOperation declaration, ILocalSymbol local, ISymbol member)

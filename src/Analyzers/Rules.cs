@@ -36,12 +36,6 @@ internal static class Rules
         "The name passed to '{0}' has a leading, trailing or doubled '/', so it differs from the name without it; remove the slash",
         "A name is relative to the provider's base path. Locks refuse a leading '/', and 'orders/7/' is another lock than 'orders/7'.");
 
-    public static readonly DiagnosticDescriptor LinkThroughHandle = Rule(
-        "COORD006",
-        "Let the handle create the linked token source",
-        "A source linked to HandleLostToken is canceled late if the thread pool is starved; call the handle's CreateLinkedTokenSource",
-        "Callbacks on HandleLostToken run on the thread pool, so the work can continue after another process has taken over.");
-
     private static DiagnosticDescriptor Rule(
         string id, string title, string message, string description, DiagnosticSeverity severity = DiagnosticSeverity.Warning) =>
         new(id, title, message, "Reliability", severity, isEnabledByDefault: true, description);

@@ -173,7 +173,9 @@ internal sealed class RequestLocks : IRequestLocks
         CancellationTokenSource linked = handle.CreateLinkedTokenSource(context.RequestAborted)
             ?? CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, handle.HandleLostToken);
         _links.Push(linked);
-        _links.Push(handle.HandleLostToken.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), _bindingSource));
+
+        // The code that cancels HandleLostToken logs the exceptions of this source's callbacks too.
+        _links.Push(handle.HandleLostToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), _bindingSource));
         context.RequestAborted = linked.Token;
     }
 

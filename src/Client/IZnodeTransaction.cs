@@ -39,7 +39,7 @@ public interface IFenced
     /// <summary>Creates a source that is canceled when ownership is lost or the caller's token is canceled.</summary>
     /// <remarks>
     /// The handles of Coordination's recipes cancel this source at the same time as <see cref="HandleLostToken"/>. A source that you link
-    /// to that token yourself is canceled only when a thread pool thread is free, which can be after another client has taken over.
+    /// to that token yourself is canceled by one of the token's callbacks, which run one after another.
     /// </remarks>
     /// <param name="cancellationToken">The caller's token.</param>
     /// <returns>The source, whose token is the one to pass to the protected work. Dispose it when the work ends.</returns>

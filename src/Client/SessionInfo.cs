@@ -77,10 +77,10 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     };
 
     /// <summary>
-    /// Cancels a token source when the session is lost. Unlike a callback on <see cref="Lost"/>, which waits for a thread pool thread, the
-    /// cancellation is immediate even if the thread pool is starved. Locks and leadership terms rely on this.
+    /// Cancels a token source when the session is lost. Unlike a callback on <see cref="Lost"/>, the cancellation waits for no other
+    /// callback. Locks and leadership terms rely on this.
     /// </summary>
-    /// <param name="source">The source to cancel. Its own callbacks run on the thread pool.</param>
+    /// <param name="source">The source to cancel. Its own callbacks run on another thread, even if the thread pool is starved.</param>
     /// <returns>A registration. Dispose it to unlink the source from the session.</returns>
     public IDisposable CancelWhenLost(CancellationTokenSource source)
     {

@@ -8,7 +8,7 @@ public static class SynchronizationHandleExtensions
 {
     /// <summary>Creates a token source that is canceled when the handle is lost or the caller's token is canceled.</summary>
     /// <remarks>
-    /// For a handle of this adapter, the source is canceled promptly even if the thread pool is starved. Any other handle, including the
+    /// For a handle of this adapter, the source is canceled together with the handle's own token. Any other handle, including the
     /// one that <c>AcquireAllLocks</c> returns, gets an ordinary linked source.
     /// </remarks>
     /// <param name="handle">The handle of a lock, a reader-writer lock or a semaphore.</param>

@@ -46,6 +46,12 @@ internal static partial class Log
     [LoggerMessage(9, LogLevel.Error, "A subscriber threw an exception and was unsubscribed. Handle exceptions inside the subscriber")]
     public static partial void SubscriberFailed(this ILogger logger, Exception exception);
 
+    [LoggerMessage(
+        20,
+        LogLevel.Error,
+        "A callback on a cancellation token threw an exception. The token is canceled anyway. Handle exceptions inside the callback")]
+    public static partial void TokenCallbackFailed(this ILogger logger, Exception exception);
+
     [LoggerMessage(10, LogLevel.Warning, "Abandoned the guaranteed delete of {Path}: {Reason}")]
     public static partial void DeleteGivenUp(this ILogger logger, string path, string reason);
 
@@ -89,19 +95,6 @@ internal static partial class Log
 
     [LoggerMessage(71, LogLevel.Error, "The client certificate ({Certificate}) has expired, so the client cannot reconnect. Renew it, and replace {File}")]
     public static partial void CertificateExpired(this ILogger logger, string certificate, string file);
-
-    [LoggerMessage(
-        19,
-        LogLevel.Warning,
-        "The client does not use the embedded server, because it has its own connection string. To use it, set ConnectionString to \"\"")]
-    public static partial void EmbeddedServerUnused(this ILogger logger);
-
-    [LoggerMessage(
-        50,
-        LogLevel.Warning,
-        "The embedded server replaces the configured connection string in the {Environment} environment, so each instance has its own locks, "
-        + "leaders and data. Call AddEmbeddedCoordinationServer only in development and tests")]
-    public static partial void EnsembleReplaced(this ILogger logger, string environment);
 
     [LoggerMessage(
         55,

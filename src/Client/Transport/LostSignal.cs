@@ -4,10 +4,10 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Cancels tokens when a session is lost. The thread that detects the loss cancels them, because mutual exclusion must not depend on a free
-/// thread pool thread. Their callbacks still run on the pool.
+/// thread pool thread. Their callbacks do not need the pool either.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Callers keep its token after the session.")]
-internal sealed class LostSignal
+internal sealed class LostSignal(Action<Exception> callbackFailed)
 {
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _source = new();
@@ -22,7 +22,7 @@ internal sealed class LostSignal
         {
             linked = [.. _linked];
             _linked.Clear();
-            _ = _source.CancelAsync();
+            Cancel(_source);
         }
 
         foreach (CancellationTokenSource source in linked)
@@ -44,17 +44,7 @@ internal sealed class LostSignal
         return new Registration(this, new(source));
     }
 
-    private static void Cancel(CancellationTokenSource source)
-    {
-        try
-        {
-            // IsCancellationRequested is true when this returns. The callbacks run on the thread pool.
-            _ = source.CancelAsync();
-        }
-        catch (ObjectDisposedException)
-        {
-        }
-    }
+    private void Cancel(CancellationTokenSource source) => ApplicationTokens.CancelWithoutWaiting(source, callbackFailed);
 
     private void Unlink(LinkedListNode<CancellationTokenSource> node)
     {

@@ -9,10 +9,11 @@ namespace Coordination.Client;
 internal sealed class SessionPublisher
 {
     private readonly IClientClock _clock;
+    private readonly Action<Exception> _callbackFailed;
     private readonly LatestValue<SessionChange> _changes;
     private readonly Lock _gate = new();
     private TaskCompletionSource<SessionInfo> _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private LostSignal _lost = new();
+    private LostSignal _lost;
     private DeadlineCell _deadline = new();
     private volatile SessionInfo _session;
     private int _historyResets;
@@ -21,6 +22,8 @@ internal sealed class SessionPublisher
     public SessionPublisher(TimeSpan requestedTimeout, IClientClock clock, ILogger log)
     {
         _clock = clock;
+        _callbackFailed = log.TokenCallbackFailed;
+        _lost = new(_callbackFailed);
         _session = new(0, requestedTimeout, null, CancellationToken.None);
         _changes = new(log.SubscriberFailed) { ReplaysOnThreadPool = true, Backlog = 1024 };
         _changes.Publish(new(SessionState.Connecting, _session));
@@ -71,7 +74,7 @@ internal sealed class SessionPublisher
         bool isNew = session.Id != _session.Id;
         if (isNew)
         {
-            _lost = new();
+            _lost = new(_callbackFailed);
             _deadline = new() { Since = _clock.Now };
         }
 
@@ -125,7 +128,7 @@ internal sealed class SessionPublisher
         _changes.Publish(new(SessionState.Lost, _session));
     }
 
-    /// <summary>Cancels the lost token without publishing a state. Its callbacks run on the thread pool.</summary>
+    /// <summary>Cancels the lost token without publishing a state. Its callbacks run on other threads.</summary>
     public void CancelLostToken()
     {
         _deadline.SafeUntil = TimeSpan.Zero;

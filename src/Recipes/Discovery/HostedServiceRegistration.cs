@@ -258,7 +258,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
 
     private async Task WithdrawOnceAsync()
     {
-        await _stop.CancelAsync();
+        ApplicationTokens.Cancel(_stop, _context.Logger.TokenCallbackThrew);
         _loop.Dispose();
 
         // Deregister even if the readiness loop failed.

@@ -67,11 +67,9 @@ internal sealed class PartitionRunner(
 
     private async Task WorkWithGraceAsync(Partition partition, CancellationToken ended)
     {
-        // Do not dispose this source, because the timer may fire while the work ends. On a timer's thread, a throwing callback of the
-        // application would end the process, so the cancellation is asynchronous.
+        // Do not dispose this source, because the timer may fire while the work ends.
         var elapsed = new CancellationTokenSource();
-        using ITimer grace = context.Time.CreateTimer(
-            static source => _ = ((CancellationTokenSource)source!).CancelAsync(), elapsed, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using ITimer grace = context.Time.CreateTimer(_ => elapsed.Cancel(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         using CancellationTokenSource stopping = partition.Hold.CreateLinkedTokenSource(elapsed.Token);
         await using CancellationTokenRegistration end = ended.UnsafeRegister(_ => grace.Change(options.GracePeriod, Timeout.InfiniteTimeSpan), state: null);
         await work(partition, stopping.Token);

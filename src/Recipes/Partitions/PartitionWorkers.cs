@@ -52,7 +52,6 @@ internal sealed class PartitionWorkers(Func<string, CancellationToken, Task> run
 
         public async ValueTask DisposeAsync()
         {
-            // Wait for the work even if a callback of its token throws.
             using (_end)
                 await Task.WhenAll(_end.CancelAsync(), _work);
         }

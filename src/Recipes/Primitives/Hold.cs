@@ -49,7 +49,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         _recipe = recipe;
         _sessionHold = sessionHold;
         _began = context.Time.GetTimestamp();
-        Loss = new(session);
+        Loss = new(session, context.Logger);
         Contender = contender;
     }
 
@@ -221,7 +221,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     private void Start(HoldPolicy policy)
     {
-        // A busy thread pool can delay this callback, but not HandleLostToken, which the client's own thread cancels directly.
+        // Other callbacks can delay this one, but not HandleLostToken, which the client's own thread cancels directly.
         _onSessionLost = _session.Lost.UnsafeRegister(static hold => ((Hold)hold!).Lose(HoldLoss.Session), this);
         if (policy == HoldPolicy.Standard)
             _onSuspended = _context.Client.SessionChanges.Subscribe(OnSessionChange);

@@ -1,6 +1,6 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>Tests the rules for lock handles: COORD001, COORD003 and COORD006.</summary>
+/// <summary>Tests the rules for lock handles: COORD001 and COORD003.</summary>
 public sealed class HoldTests
 {
     [Theory]
@@ -78,7 +78,6 @@ public sealed class HoldTests
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(hold.HandleLostToken)")]
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken)")]
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken, hold.ReleaseRequestedToken)")]
-    public async Task Linking_HandleLostToken_with_CancellationTokenSource_is_reported(string link) => Assert.Equal(
-        ["COORD006 hold.HandleLostToken"],
+    public async Task Linking_HandleLostToken_with_CancellationTokenSource_is_not_reported(string link) => Assert.Empty(
         await Snippet.ReportsAsync($"await using var hold = await mutex.AcquireAsync(); using var work = {link};"));
 }

@@ -164,7 +164,7 @@ internal sealed class Connector
     {
         Plan.Stop();
         TakeAttempt()?.Dispose();
-        _retry.Stop();
+        _retry.Stop(_log.TokenCallbackFailed);
         Renewal?.Stop();
         ReadWriteSearch.Stop();
         _probes.Keep([]);

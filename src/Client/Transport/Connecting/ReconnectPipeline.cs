@@ -24,7 +24,7 @@ internal sealed class ReconnectPipeline(
     /// <summary>Starts the retry pipeline, which requests passes over the servers until the client is connected.</summary>
     public void Start() => _ = RunAsync();
 
-    public void Stop() => _stop.Cancel();
+    public void Stop(Action<Exception> callbackFailed) => ApplicationTokens.Cancel(_stop, callbackFailed);
 
     /// <summary>Reports the result of a pass: an exception, or null if the client is connected. The pipeline continues inline.</summary>
     public void PassEnded(Exception? failure)

@@ -41,8 +41,6 @@ internal sealed class PartitionStandIn(RecipeContext context, PartitionRunner ru
             using var wanted = CancellationTokenSource.CreateLinkedTokenSource(ended);
             Task running = runner.RunAsync(name, wanted.Token);
             await EmitsAsync(OtherContenders(guard), ended);
-
-            // Wait for the work even if a callback of its token throws.
             await Task.WhenAll(wanted.CancelAsync(), running);
         }
     }

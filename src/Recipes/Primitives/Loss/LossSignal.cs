@@ -1,12 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Disposables;
 using Coordination.Client;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
 /// <summary>
 /// The token that signals the loss of a lock or lease, and the token sources linked to it. The thread that detects the loss cancels each
-/// source directly, because a token callback would wait for the thread pool. The sources' callbacks still run on the pool.
+/// source directly, because a token callback would wait for the application's callbacks on that token.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The token outlives the release.")]
 internal sealed class LossSignal
@@ -18,14 +19,18 @@ internal sealed class LossSignal
     private LinkedList<(CancellationTokenSource Source, IDisposable WithSession)>? _links;
     private bool _isDetached;
 
-    public LossSignal(SessionInfo session)
+    public LossSignal(SessionInfo session, ILogger logger)
     {
+        Logger = logger;
         _session = session;
         _withSession = session.CancelWhenLost(_source);
     }
 
     /// <summary>Canceled by <see cref="Cancel"/>, or when the session is lost unless <see cref="Detach"/> was called first.</summary>
     public CancellationToken Token => _source.Token;
+
+    /// <summary>Receives the exceptions of the tokens' callbacks.</summary>
+    public ILogger Logger { get; }
 
     /// <summary>Whether <see cref="HoldTimeLimit"/> canceled the token, which does not end ownership.</summary>
     public bool IsOverdue { get; set; }
@@ -39,7 +44,7 @@ internal sealed class LossSignal
         {
             if (_source.IsCancellationRequested)
             {
-                _ = source.CancelAsync();
+                CancelSource(source);
                 return Disposable.Empty;
             }
 
@@ -53,9 +58,9 @@ internal sealed class LossSignal
     {
         lock (_gate)
         {
-            _ = _source.CancelAsync();
+            CancelSource(_source);
             foreach ((CancellationTokenSource source, _) in _links ?? [])
-                _ = source.CancelAsync();
+                CancelSource(source);
         }
     }
 
@@ -72,6 +77,8 @@ internal sealed class LossSignal
                 withSession.Dispose();
         }
     }
+
+    private void CancelSource(CancellationTokenSource source) => ApplicationTokens.CancelWithoutWaiting(source, Logger.TokenCallbackThrew);
 
     private void Unlink(LinkedListNode<(CancellationTokenSource Source, IDisposable WithSession)> link)
     {

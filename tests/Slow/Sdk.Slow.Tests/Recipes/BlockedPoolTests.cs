@@ -42,7 +42,9 @@ public sealed class BlockedPoolTests
         proxy.BlackHole();
 
         var seen = new TaskCompletionSource<(bool Lost, TimeSpan After)>(TaskCreationOptions.RunContinuationsAsynchronously);
-        CancellationToken[] tokens = [hold.HandleLostToken, several.HandleLostToken, body, work];
+        using var linkedToHold = CancellationTokenSource.CreateLinkedTokenSource(hold.HandleLostToken, end.Token);
+        using var linkedToBody = CancellationTokenSource.CreateLinkedTokenSource(body, end.Token);
+        CancellationToken[] tokens = [hold.HandleLostToken, several.HandleLostToken, body, work, linkedToHold.Token, linkedToBody.Token];
         new Thread(() => seen.SetResult(WhileThePoolIsBlocked(() => WaitFor(timeout * 3, tokens)))) { IsBackground = true }.Start();
         (bool lost, TimeSpan after) = await seen.Task;
 
