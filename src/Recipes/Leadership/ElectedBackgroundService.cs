@@ -101,7 +101,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
 
         if (_latch is not null)
-            await _latch.DisposeAsync();
+            await _latch.AbandonAsync();
         GC.SuppressFinalize(this);
     }
 
@@ -145,7 +145,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         // Always start resigning, but wait only until the host's shutdown timeout.
         if (_latch is not null)
         {
-            await _latch.DisposeAsync().AsTask().WaitAsync(cancellationToken)
+            await _latch.AbandonAsync().WaitAsync(cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         }
     }

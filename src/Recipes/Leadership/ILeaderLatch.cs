@@ -7,8 +7,9 @@ namespace Coordination.Recipes;
 /// <remarks>
 /// The latch joins the election when you wait for leadership, and can lead for any number of consecutive terms. If several callers wait on
 /// the same latch, only one leads at a time. The znode layout is compatible with Curator's <c>LeaderLatch</c> or, optionally, its
-/// <c>LeaderSelector</c>. Disposing the latch cancels the <see cref="LeaderTerm.HandleLostToken"/> of a term that you have not disposed, and
-/// then resigns without waiting for that term's work.
+/// <c>LeaderSelector</c>. Disposing the latch cancels the <see cref="LeaderTerm.HandleLostToken"/> of a term that you have not disposed. A term
+/// from <see cref="WaitForLeadershipAsync"/> then resigns at once. A term from <see cref="TermsAsync"/> resigns when the loop's body has
+/// returned. Disposal waits up to 5 seconds for that, unless the body itself disposes the latch.
 /// </remarks>
 public interface ILeaderLatch : IAsyncDisposable
 {
@@ -61,12 +62,11 @@ public interface ILeaderLatch : IAsyncDisposable
     /// <summary>
     /// Asks the current leader to resign by canceling its <see cref="LeaderTerm.EndRequestedToken"/>. Curator leaders ignore the request.
     /// </summary>
-    /// <remarks>
-    /// In an election with Curator's <c>LeaderLatch</c>, call this only on the latch that leads. Any other latch writes the leader's znode,
-    /// and a Curator latch that is next in line then stops watching and never leads.
-    /// </remarks>
     /// <param name="cancellationToken">A token to cancel the operation.</param>
     /// <returns><see langword="true"/> if the request was sent to a leader; otherwise, <see langword="false"/>.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// This latch does not lead, and a candidate may be Curator's <c>LeaderLatch</c>, which would miss its turn. Nothing was changed.
+    /// </exception>
     ValueTask<bool> RequestHandoverAsync(CancellationToken cancellationToken = default);
 }
 

@@ -11,6 +11,7 @@ internal sealed class LatchTerm : LeaderTerm
     private readonly ITimer? _longest;
     private readonly Lock _gate = new();
     private readonly FailureTracker _failures;
+    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile WorkRun _run;
     private CancellationTokenRegistration _onReleaseRequested;
     private bool _listening;
@@ -54,11 +55,19 @@ internal sealed class LatchTerm : LeaderTerm
 
     public bool IsHeld => _hold.IsHeld;
 
+    /// <summary>Whether a <c>TermsAsync</c> loop owns the term, and disposes it when the loop's body has returned.</summary>
+    public required bool BelongsToLoop { get; init; }
+
+    public bool HasResigned => Volatile.Read(ref _resigned) != 0;
+
+    /// <summary>Completes when the term has resigned and another participant can lead.</summary>
+    public Task Left => _left.Task;
+
     private Hold Checked
     {
         get
         {
-            ObjectDisposedException.ThrowIf(Volatile.Read(ref _resigned) != 0, typeof(LeaderTerm));
+            ObjectDisposedException.ThrowIf(HasResigned, typeof(LeaderTerm));
             return _hold;
         }
     }
@@ -68,7 +77,7 @@ internal sealed class LatchTerm : LeaderTerm
     public override CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
         _hold.CreateLinkedTokenSource(cancellationToken);
 
-    public override void RequestEnd() => _ = _endRequested.CancelAsync();
+    public override void RequestEnd() => ApplicationTokens.CancelWithoutWaiting(_endRequested, _hold.Context.Logger.TokenCallbackThrew);
 
     public override void ReportFailure(Exception exception)
     {
@@ -91,14 +100,18 @@ internal sealed class LatchTerm : LeaderTerm
         return ResignAsync();
     }
 
-    /// <summary>
-    /// Resigns on behalf of a holder that may still be working. Its tokens are canceled, but no loss is logged or counted.
-    /// </summary>
+    /// <summary>Cancels the tokens of a holder that may still be working. No loss is logged or counted.</summary>
+    public void CancelWork()
+    {
+        if (!HasResigned)
+            _hold.Loss.Cancel();
+    }
+
+    /// <summary>Cancels the holder's work, and resigns without waiting for it.</summary>
     public ValueTask RevokeAsync()
     {
-        if (Interlocked.Exchange(ref _resigned, 1) == 0)
-            _hold.Loss.Cancel();
-        return ResignAsync();
+        CancelWork();
+        return DisposeAsync();
     }
 
     private async ValueTask ResignAsync()
@@ -109,5 +122,6 @@ internal sealed class LatchTerm : LeaderTerm
         _longest?.Dispose();
         _onReleaseRequested.Unregister();
         await _hold.DisposeAsync();
+        _left.TrySetResult();
     }
 }

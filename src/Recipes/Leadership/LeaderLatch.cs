@@ -11,6 +11,11 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LeaderLatch : ILeaderLatch
 {
+    // How long disposal waits for the body of a loop, which may itself be waiting for the code that disposes the latch.
+    private static readonly TimeSpan LoopStopTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly AsyncLocal<bool> IsInLoop = new();
+
     private readonly RecipeContext _context;
     private readonly QueueRules _rules;
     private readonly ContenderQueue _queue;
@@ -56,52 +61,14 @@ internal sealed class LeaderLatch : ILeaderLatch
         return failures;
     }
 
-    public async ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default)
+    public ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default) =>
+        WaitForTermAsync(isForLoop: false, cancellationToken);
+
+    public IAsyncEnumerable<LeaderTerm> TermsAsync(CancellationToken cancellationToken = default)
     {
-        ObjectDisposedException.ThrowIf(_disposedToken.IsCancellationRequested, this);
-        await LeaveContext.Now();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposedToken);
-        try
-        {
-            await _context.StandByUnderBuildToolAsync(either.Token);
-            await _oneAtATime.WaitAsync(either.Token);
-
-            // The linked source is canceled by a callback, which can run after the disposal has ended the previous term.
-            if (!either.IsCancellationRequested && !_disposedToken.IsCancellationRequested)
-                return await JoinAsync(either.Token);
-
-            _oneAtATime.Release();
-            throw new OperationCanceledException(either.Token);
-        }
-        catch (OperationCanceledException e) when (cancellationToken.IsCancellationRequested)
-        {
-            throw new OperationCanceledException(OneLine(e.Message), e.InnerException, cancellationToken);
-        }
-        catch (OperationCanceledException e) when (_disposedToken.IsCancellationRequested)
-        {
-            throw new ObjectDisposedException("The leader latch was disposed while waiting for leadership.", e);
-        }
-    }
-
-    public async IAsyncEnumerable<LeaderTerm> TermsAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        while (true)
-        {
-            // Leave the context in every iteration, because each MoveNextAsync call resumes in the consumer's synchronization context.
-            await LeaveContext.Now();
-            if (await NextTermAsync(cancellationToken) is not { } term)
-                yield break;
-
-            try
-            {
-                yield return term;
-            }
-            finally
-            {
-                await LeaveContext.Now();
-                await term.DisposeAsync();
-            }
-        }
+        // This method is not an iterator, so the value flows into the caller's loop.
+        IsInLoop.Value = true;
+        return LoopAsync(cancellationToken);
     }
 
     public async ValueTask<IReadOnlyList<Participant>> GetParticipantsAsync(CancellationToken cancellationToken = default)
@@ -125,33 +92,53 @@ internal sealed class LeaderLatch : ILeaderLatch
             return true;
         }
 
-        // Keep the leader's ID, because observers need it and a leader that ignores the request never writes it back.
         QueueSnapshot queue = await new ContenderReader(_context.Client, _queue.Path, _rules).ListAsync(cancellationToken);
-        if (queue.First is not { } leader || !await ReleaseRequest.SendAsync(_context.Client, _queue.Path / leader, keepsData: true, cancellationToken))
-            return false;
+        IEnumerable<string> candidates = queue.InOrder().Skip(1).Select(static entry => entry.Name);
+        if (_rules == QueueRules.Latch && HandoverRule.Refusal(candidates, static name => name, name => $"{_queue.Path / name}") is { } refusal)
+            throw new InvalidOperationException(OneLine($"{refusal} Call RequestHandoverAsync on the leader's own latch, or stop its instance."));
 
-        if (_rules == QueueRules.Latch && queue.InOrder().ElementAtOrDefault(1).Name is { } next && ContenderName.MayBeCurator(next))
-            _context.Logger.HandoverMayStall(_queue.Path / next);
-        return true;
+        // Keep the leader's ID, because observers need it and a leader that ignores the request never writes it back.
+        return queue.First is { } leader && await ReleaseRequest.SendAsync(_context.Client, _queue.Path / leader, keepsData: true, cancellationToken);
     }
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
+        await LeaveContext.Now();
+        Task disposing;
         lock (_gate)
-            return new(_disposing ??= DisposeOnceAsync());
+            disposing = _disposing ??= DisposeOnceAsync();
+
+        // The disposal continues in the background if the loop's body outlasts the wait, or is the caller.
+        if (Volatile.Read(ref _term) is not { BelongsToLoop: true, HasResigned: false })
+            await disposing;
+        else if (!IsInLoop.Value)
+            await disposing.WaitAsync(LoopStopTimeout, _context.Time).ConfigureAwait(RetryRules.NoThrow);
+    }
+
+    /// <summary>Disposes the latch and resigns even if the body of a loop is still running.</summary>
+    public async Task AbandonAsync()
+    {
+        await LeaveContext.Now();
+        Task disposing = DisposeAsync().AsTask();
+        if (Volatile.Read(ref _term) is { } term)
+            await term.RevokeAsync();
+        await disposing;
     }
 
     private FailureTracker NewFailureTracker() => new(_context, RecipeNames.Latch, _queue.Path, ParticipantId);
 
     private async Task DisposeOnceAsync()
     {
-        await LeaveContext.Now();
         _joining.Dispose();
 
         // The token is canceled at once, so the canceled work cannot rejoin. Its callbacks need the thread pool, so await them last.
         Task canceling = _disposed.CancelAsync();
         if (Volatile.Read(ref _term) is { } term)
-            await term.RevokeAsync();
+        {
+            term.CancelWork();
+            await (term.BelongsToLoop ? term.Left : term.DisposeAsync().AsTask());
+        }
+
         await canceling;
 
         // Another caller may be joining the election or just becoming the leader, so wait until it has left. The semaphore is not released
@@ -160,7 +147,55 @@ internal sealed class LeaderLatch : ILeaderLatch
         _changes.Complete();
     }
 
-    private async Task<LatchTerm> JoinAsync(CancellationToken cancellationToken)
+    private async ValueTask<LeaderTerm> WaitForTermAsync(bool isForLoop, CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_disposedToken.IsCancellationRequested, this);
+        await LeaveContext.Now();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposedToken);
+        try
+        {
+            await _context.StandByUnderBuildToolAsync(either.Token);
+            await _oneAtATime.WaitAsync(either.Token);
+
+            // The linked source is canceled by a callback, which can run after the disposal has ended the previous term.
+            if (!either.IsCancellationRequested && !_disposedToken.IsCancellationRequested)
+                return await JoinAsync(isForLoop, either.Token);
+
+            _oneAtATime.Release();
+            throw new OperationCanceledException(either.Token);
+        }
+        catch (OperationCanceledException e) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(OneLine(e.Message), e.InnerException, cancellationToken);
+        }
+        catch (OperationCanceledException e) when (_disposedToken.IsCancellationRequested)
+        {
+            throw new ObjectDisposedException("The leader latch was disposed while waiting for leadership.", e);
+        }
+    }
+
+    private async IAsyncEnumerable<LeaderTerm> LoopAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            // Leave the context in every iteration, because each MoveNextAsync call resumes in the consumer's synchronization context.
+            await LeaveContext.Now();
+            if (await NextTermAsync(cancellationToken) is not { } term)
+                yield break;
+
+            try
+            {
+                yield return term;
+            }
+            finally
+            {
+                await LeaveContext.Now();
+                await term.DisposeAsync();
+            }
+        }
+    }
+
+    private async Task<LatchTerm> JoinAsync(bool isForLoop, CancellationToken cancellationToken)
     {
         _changes.Publish(new(LeadershipState.Waiting));
         Hold? hold = null;
@@ -169,7 +204,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         {
             hold = await _request.RunAsync(ticket: null, Timeout.InfiniteTimeSpan, position: null, cancellationToken)
                 ?? throw new InvalidOperationException("Internal error: a wait without a timeout ended without leadership.");
-            term = new(hold, _maximumTerm, _context.Time, NewFailureTracker());
+            term = new(hold, _maximumTerm, _context.Time, NewFailureTracker()) { BelongsToLoop = isForLoop };
         }
         finally
         {
@@ -231,7 +266,7 @@ internal sealed class LeaderLatch : ILeaderLatch
                     await _context.Client.NamesAsync(_queue.Path, cancellationToken);
             }
 
-            return await WaitForLeadershipAsync(cancellationToken);
+            return await WaitForTermAsync(isForLoop: true, cancellationToken);
         }
         catch (ObjectDisposedException) when (_disposedToken.IsCancellationRequested)
         {

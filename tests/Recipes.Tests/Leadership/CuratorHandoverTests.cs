@@ -26,27 +26,41 @@ public sealed class CuratorHandoverTests() : RecipeContract(new EmbeddedFixture(
     }
 
     [Theory]
-    [InlineData(ElectionLayout.Latch, true, true)]
-    [InlineData(ElectionLayout.Latch, false, false)]
-    [InlineData(ElectionLayout.Selector, true, false)]
-    public async Task A_former_leader_reaches_the_current_one_and_warns_only_if_a_Curator_latch_may_be_next(
-        ElectionLayout layout, bool isCuratorNext, bool warns)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_request_is_refused_without_a_write_while_a_Curator_latch_waits(bool isCuratorNext)
+    {
+        await using LeaderLatch caller = NewLatch(_one), leader = NewLatch(_two);
+        await using LeaderTerm term = await leader.WaitForLeadershipAsync();
+        if (!isCuratorNext)
+            await JoinAsync("latch-");
+        Znode curator = await JoinAsCuratorAsync("latch-");
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => caller.RequestHandoverAsync().AsTask());
+
+        Assert.Contains(curator.Path.Name, refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(0, (await _one.ExistsAsync(term.HolderPath!.Value))?.Version);
+    }
+
+    [Theory]
+    [InlineData(ElectionLayout.Latch)]
+    [InlineData(ElectionLayout.Selector)]
+    public async Task A_former_leader_reaches_the_current_one_if_no_Curator_latch_waits(ElectionLayout layout)
     {
         await using LeaderLatch caller = NewLatch(_one, layout);
         await (await caller.WaitForLeadershipAsync()).DisposeAsync();
         await using LeaderLatch leader = NewLatch(_two, layout);
         await using LeaderTerm term = await leader.WaitForLeadershipAsync();
-        string baseName = layout == ElectionLayout.Latch ? "latch-" : "lock-";
-        if (!isCuratorNext)
-            await _one.CreateAsync(_path / baseName, options: new() { Kind = CreateKind.EphemeralSequential, SurviveLostReply = true });
-        Znode curator = await JoinAsCuratorAsync(baseName);
+        await (layout == ElectionLayout.Latch ? JoinAsync("latch-") : JoinAsCuratorAsync("lock-"));
 
         Assert.True(await caller.RequestHandoverAsync());
 
         await RecipeFixture.UntilCancelledAsync(term.EndRequestedToken);
-        Assert.Equal(warns ? 1 : 0, _log.Collector.Problems().Length);
-        Assert.All(_log.Collector.Problems(), warning => Assert.Contains(curator.Path.Value, warning, StringComparison.Ordinal));
+        Assert.Empty(_log.Collector.Problems());
     }
+
+    private ValueTask<Znode> JoinAsync(string baseName) =>
+        _one.CreateAsync(_path / baseName, options: new() { Kind = CreateKind.EphemeralSequential, SurviveLostReply = true });
 
     private LeaderLatch NewLatch(ICoordinationClient client, ElectionLayout layout = ElectionLayout.Latch) =>
         new(new(client, _log, RecipeMetrics.Shared, TimeProvider.System), _path, new LeaderLatchOptions { Layout = layout });

@@ -139,9 +139,9 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
 
         await ada.DisposeAsync();
 
-        await using LeaderTerm successor = await bob.WaitForLeadershipAsync();
         Assert.True(work.IsCancellationRequested);
         Assert.False(await terms.MoveNextAsync());
+        await using LeaderTerm successor = await bob.WaitForLeadershipAsync();
     }
 
     [Fact]

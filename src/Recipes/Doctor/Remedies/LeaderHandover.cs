@@ -50,12 +50,10 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
                 $"{path} has no candidate other than its leader, {NameOf(leader)}. Start another instance first. Nothing was changed.");
         }
 
-        if (!Force && participants.Skip(1).FirstOrDefault(MayBeCurator) is { } unknown)
+        if (!Force && HandoverRule.Refusal(participants.Skip(1), static candidate => candidate.Path.Name, NameOf) is { } refusal)
         {
             throw new HandoverException(
-                $"The candidate {NameOf(unknown)} uses another library or a version before 0.8.0. If it is Curator's LeaderLatch, the request "
-                + "can leave the election without a working leader. Nothing was changed. "
-                + "Stop the leader's instance, or use 'coordination handover --force' if no candidate is a LeaderLatch.");
+                $"{refusal} Stop the leader's instance, or use 'coordination handover --force' if no candidate is a LeaderLatch.");
         }
 
         if (await client.TryGetAsync(leader.Path, cancellationToken) is not { } znode || znode.Stat.Czxid != leader.FencingToken)
