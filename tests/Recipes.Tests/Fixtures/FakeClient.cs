@@ -121,7 +121,7 @@ internal sealed class FakeClient : ICoordinationClient
     {
         options ??= new();
         if (options.SurviveLostReply)
-            path = path.Parent / $"_c_{Guid.NewGuid()}-{path.Name}";
+            path = path.Parent / $"_c_{NewUuid()}-{path.Name}";
         await StepAsync(Before, "create", path, cancellationToken);
         Znode znode = _tree.Create(path, data, options, Session.Id);
         try
@@ -337,6 +337,9 @@ internal sealed class FakeClient : ICoordinationClient
     }
 
     public static CoordinationException DiskFullError(ZnodePath path) => new(ErrorCode.NotReadOnly, "The disk is full.", path);
+
+    /// <summary>Returns a UUID of version 8, as the real client does. Curator's have version 4.</summary>
+    private static string NewUuid() => $"{Guid.NewGuid()}".Remove(14, 1).Insert(14, "8");
 
     private async Task<bool> DeleteAfterOutageAsync(ZnodePath path, long czxid)
     {
