@@ -79,11 +79,6 @@ internal static partial class RecipeLog
         "The elected service {Service} failed and has left the election. Restart the application to rejoin it.")]
     public static partial void ElectedServiceStopped(this ILogger logger, string service, Exception exception);
 
-    [LoggerMessage(3107, LogLevel.Warning,
-        "Requested a handover, but the next participant {Path} uses another library or a version before 0.8.0. If it is Curator's "
-        + "LeaderLatch, it will not notice its turn, so restart it. To avoid this, request the handover on the leader's own latch.")]
-    public static partial void HandoverMayStall(this ILogger logger, ZnodePath path);
-
     [LoggerMessage(3300, LogLevel.Information, "Registered service {Service} at {Path}.")]
     public static partial void ServiceRegistered(this ILogger logger, string service, ZnodePath path);
 

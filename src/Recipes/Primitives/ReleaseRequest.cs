@@ -87,7 +87,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         if (znode.Data.Span.StartsWith(Signal.Span))
         {
             context.Logger.ReleaseRequested(contender.Path);
-            _ = _asked.CancelAsync();
+            ApplicationTokens.CancelWithoutWaiting(_asked, context.Logger.TokenCallbackThrew);
         }
         else if (znode.Stat.Version <= _restoredVersion || !znode.Data.Span.SequenceEqual(contender.Data.Span))
         {

@@ -26,7 +26,7 @@ internal sealed class ItemLock : IAsyncDisposable
         _mark = mark;
         _session = session;
         _sessionHold = sessionHold;
-        Loss = new(session);
+        Loss = new(session, context.Logger);
     }
 
     public ZnodePath Path { get; }
