@@ -32,7 +32,7 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
 
         if (CoordinationBuilder.EndpointOf(services, key: null) is not { } server)
             return;
-        if (server is IEmbeddedEndpoint && options.ConnectionString.Length > 0 && !new EmbeddedServerRules(services, key: null).ReplacesAddress)
+        if (server is IEmbeddedEndpoint && options.ConnectionString.Length > 0 && !new EmbeddedServerRules(services, key: null).MayReplaceAddress)
             return;
 
         // Clear the settings meant for the configured servers now, so that code can still supply those that the embedded server needs.

@@ -13,8 +13,8 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
 {
     private readonly IEmbeddedEndpoint? _server = CoordinationBuilder.EndpointOf(services, key) as IEmbeddedEndpoint;
 
-    /// <summary>Whether the embedded server takes the place of the client's address, if it has one.</summary>
-    public bool ReplacesAddress => IsForThisClient && (_server is { IsPerHost: false } || BuildTool.Current is not null || IsDevelopmentOrTest);
+    /// <summary>Whether the embedded server may take the place of an address.</summary>
+    public bool MayReplaceAddress => _server is { IsPerHost: false } || BuildTool.Current is not null || IsDevelopmentOrTest;
 
     private IHostEnvironment? Host => services.GetService<IHostEnvironment>();
 
@@ -31,7 +31,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
         // The application itself may be running with the server's port and data. The host validates these options before it starts the server.
         if (BuildTool.Current is not null)
             _server?.Isolate();
-        if (options.ConnectionString.Length > 0 && !ReplacesAddress)
+        if (options.ConnectionString.Length > 0 && !(IsForThisClient && MayReplaceAddress))
             return;
 
         options.WasRedirected = HasAddress(options);

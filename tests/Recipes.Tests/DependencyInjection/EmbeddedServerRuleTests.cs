@@ -85,14 +85,15 @@ public sealed class EmbeddedServerRuleTests
     [Theory]
     [InlineData("Production")]
     [InlineData("Development")]
-    public void Only_the_client_without_an_address_uses_the_embedded_server(string environment) => Assert.All(Registrations, registration =>
+    public void A_client_keeps_its_address_beside_one_without_except_the_default_client_in_development(string environment) => Assert.All(Registrations, registration =>
     {
         HostApplicationBuilder builder = Builder(environment);
         string? name = Register(builder, registration);
         builder.Services.AddEmbeddedCoordinationServer().AddKeyedCoordination("local");
         using IHost host = builder.Build();
 
-        Assert.Equal((Address, ""), (AddressOf(host.Services, name), AddressOf(host.Services, "local")));
+        string expected = (environment, registration) is ("Development", "default") ? "" : Address;
+        Assert.Equal((expected, ""), (AddressOf(host.Services, name), AddressOf(host.Services, "local")));
     });
 
     [Fact]
