@@ -60,7 +60,7 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     [Fact]
     public async Task A_first_value_is_undone_too_and_a_valid_one_then_succeeds()
     {
-        Start(static builder => builder.AddConfiguration("/runtime", Hurry));
+        Start(AddMissingRoot);
 
         (await RunAsync($"set Shop:Vat 21% --root /runtime {Wait}")).Expect(ExitCodes.CheckFailed, Undone);
 
@@ -104,7 +104,7 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     [InlineData("/runtime", "Shop:Vat", ExitCodes.CheckFailed)]
     public async Task A_valid_change_is_not_undone_for_the_concurrent_typo_of_another_client(string root, string key, int exitCode)
     {
-        Start(static builder => builder.AddConfiguration("/runtime", Hurry));
+        Start(AddMissingRoot);
 
         CommandResult result = await RunSettledAsync("set Shop:Name b", async () =>
         {
@@ -177,6 +177,12 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     }
 
     private static void Hurry(CoordinationConfigurationSource source) => (source.ConnectTimeout, source.Time) = (Hang.Limit, new PromptReports());
+
+    private static void AddMissingRoot(ICoordinationBuilder builder) => builder.AddConfiguration("/runtime", static source =>
+    {
+        Hurry(source);
+        source.Optional = true;
+    });
 
     private void Start(Action<ICoordinationBuilder>? add = null)
     {

@@ -36,7 +36,7 @@ public sealed class OverdueRequestTests
     [Theory]
     [InlineData("_c_a-lock-0000000005")]
     [InlineData("_c_b-lock-0000000004")]
-    [InlineData("_c_b-__READ__0000000009")]
+    [InlineData("_c_b-lease-0000000009")]
     [InlineData("seats")]
     [InlineData("seats/" + Caller)]
     public void A_long_request_that_blocks_nobody_is_not_overdue(string changed)
@@ -45,6 +45,15 @@ public sealed class OverdueRequestTests
         _requests.Changed([$"{Lock}/{changed}"], Queued.AddSeconds(601));
 
         Assert.False(IsOverdue(Request, 602));
+    }
+
+    [Fact]
+    public void A_request_that_blocks_a_reader_is_overdue()
+    {
+        Assert.False(IsOverdue(Request, 600));
+        _requests.Changed([$"{Lock}/_c_b-__READ__0000000009"], Queued.AddSeconds(601));
+
+        Assert.True(IsOverdue(Request, 602));
     }
 
     [Fact]
