@@ -67,6 +67,23 @@ public sealed class DefaultLimitTests
         Assert.Equal(expected, results[0].Error);
     }
 
+    [Theory]
+    [InlineData(OpCode.Delete)]
+    [InlineData(OpCode.SetData)]
+    public void A_multi_cannot_turn_the_allowance_into_lasting_data(OpCode frees)
+    {
+        _client.CreateOrFail("/apps/a/old");
+        Leak("a");
+        _client.CreateOrFail("/apps/a/pending", CreateMode.Ephemeral, new byte[3000]);
+
+        IReadOnlyList<MultiResult> results = _client.MultiResults(
+            new(OpCode.Create, "/apps/a/done", new byte[3000], Acl.Open),
+            new(OpCode.Delete, "/apps/a/old", Version: -1),
+            new(frees, "/apps/a/pending", [], Version: -1));
+
+        Assert.Equal(ErrorCode.QuotaExceeded, results[0].Error);
+    }
+
     [Fact]
     public void More_memory_lets_the_application_grow_again()
     {

@@ -27,6 +27,9 @@ internal sealed class QuotaAllowance
     /// <summary>The wall-clock time at which <see cref="TryTakeContainer"/> next has work, or null.</summary>
     public long? NextContainerAt => _containers.TryPeek(out (string Path, long DueAt) oldest) ? oldest.DueAt : null;
 
+    /// <summary>Whether a znode uses the allowance. A multi gets no credit for freeing it, or the allowance could become lasting data.</summary>
+    public bool Counts(string path) => _znodes.ContainsKey(path);
+
     /// <summary>Starts a request, after releasing the znodes that the previous one has deleted or has failed to create.</summary>
     public void Begin(PendingChanges pending)
     {

@@ -39,14 +39,15 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
         if (Balance.Operation is null)
             return growth <= 0 || Fits(path, growth, 0, temporary: null, caller);
 
-        Fits(path, growth, 0, temporary: null, caller);
+        if (growth > 0 || !Allowance.Counts(path))
+            Fits(path, growth, 0, temporary: null, caller);
         return true;
     }
 
     public void Deleted(string path, int length)
     {
         Allowance.Deleted(path, pending.Time);
-        if (Balance.Operation is not null && quotas.Find(path) is { } quota)
+        if (Balance.Operation is not null && !Allowance.Counts(path) && quotas.Find(path) is { } quota)
             Balance.Add(quota, -1, -length, QuotaExcess.None);
     }
 
