@@ -70,7 +70,7 @@ public sealed record CreateOptions
     /// <summary>
     /// Gets a value indicating whether this client refuses to store a value in the parents that it created under
     /// <see cref="TemporaryParentsUnder"/>, because the server would delete the value with them. Such a write throws
-    /// <see cref="InvalidOperationException"/>, unless the parent has a child that is not temporary.
+    /// <see cref="InvalidOperationException"/>.
     /// </summary>
     public bool RefuseValuesInParents { get; init; }
 

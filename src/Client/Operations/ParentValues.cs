@@ -41,25 +41,15 @@ internal static class ParentValues
         operations.Parents.Forget(parent);
     }
 
-    /// <summary>Whether the znode is still this client's container, and has no child that would keep it.</summary>
+    /// <summary>Whether the znode is still this client's container. A persistent child does not save a value, because it can be deleted.</summary>
     private static async Task<bool> IsTemporaryAsync(ZnodeOperations operations, OwnedParent parent, CancellationToken cancellationToken)
     {
         try
         {
             await operations.SyncAsync(parent.Path, cancellationToken);
-            ZnodeChildren children = await operations.GetChildrenAsync(parent.Path, cancellationToken);
-            if (children.Stat.Czxid != parent.Czxid)
-                return false;
-
-            foreach (ZnodePath child in children.Names.Select(parent.Path.Child))
-            {
-                if (operations.Parents.FindRefusing(child) is null && await operations.ExistsAsync(child, cancellationToken) is { EphemeralOwner: 0 })
-                    return false;
-            }
-
-            return true;
+            return (await operations.ExistsAsync(parent.Path, cancellationToken))?.Czxid == parent.Czxid;
         }
-        catch (Exception e) when (e is ZnodeNotFoundException or AccessDeniedException)
+        catch (AccessDeniedException)
         {
             // Nothing shows that the value would be lost, so the server decides.
             return false;

@@ -83,14 +83,12 @@ public sealed class LockZnodeValueTests : LockCallers
     }
 
     [Fact]
-    public async Task A_locks_znode_that_a_persistent_child_keeps_takes_a_value()
+    public async Task A_value_is_refused_beside_a_persistent_child_because_that_can_be_deleted()
     {
         await using IDistributedLockHandle held = await One.CreateLockAt(Path).AcquireAsync();
         await Client.CreateAsync(Path + "/profile");
 
-        await Client.SetAsync(Path, Value);
-
-        await AssertStoredAsync(Path);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Client.SetAsync(Path, Value).AsTask());
     }
 
     [Fact]
