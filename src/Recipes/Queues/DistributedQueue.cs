@@ -16,6 +16,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     private static readonly CreateOptions Parent = new() { CreateParents = true };
 
     private readonly ZnodePath _locks = options.LockPath ?? path.Value + "-locks";
+    private HashSet<string> _ofOtherKind = [];
 
     public ZnodePath Path { get; } = path;
 
@@ -49,7 +50,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     public async IAsyncEnumerable<IQueueItem> TakeAsync(bool skipsRefusedItems, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        using var reader = new QueueReader(context, Path, _locks, options.Kind, skipsRefusedItems);
+        using var reader = new QueueReader(context, Path, _locks, options.Kind, skipsRefusedItems) { Listed = ReportOtherKinds };
         while (true)
         {
             yield return await reader.NextAsync(cancellationToken);
@@ -61,6 +62,14 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     {
         await LeaveContext.Now();
         return (await context.Client.NamesAsync(Path, cancellationToken)).Count(name => QueueItemName.IsItem(options.Kind, name));
+    }
+
+    private void ReportOtherKinds(IReadOnlyList<string> names)
+    {
+        HashSet<string> present = new(names.Where(name => QueueItemName.IsOfOtherKind(options.Kind, name)), StringComparer.Ordinal);
+        HashSet<string> reported = Interlocked.Exchange(ref _ofOtherKind, present);
+        foreach (string name in present.Where(name => !reported.Contains(name)))
+            context.Logger.QueueItemOfOtherKind(Path / name, options.Kind);
     }
 
     private async Task EnsureAsync(CancellationToken cancellationToken)

@@ -18,7 +18,6 @@ internal sealed class QueueReader : IDisposable
     private readonly HashSet<string> _unreadable = new(StringComparer.Ordinal);
     private readonly Queue<(string Name, long DueAt)> _known = new();
     private HashSet<string> _locked = [];
-    private HashSet<string> _ofOtherKind = [];
     private (string Name, long DueAt)[] _listing = [];
     private volatile bool _isListingStale = true;
 
@@ -32,6 +31,9 @@ internal sealed class QueueReader : IDisposable
         _retries = new(context.Time);
         _subscriptions = [Follow(path), Follow(locks)];
     }
+
+    /// <summary>Receives the names in each new listing of the queue.</summary>
+    public Action<IReadOnlyList<string>>? Listed { get; init; }
 
     /// <summary>Waits for an unlocked item and locks it.</summary>
     /// <param name="cancellationToken">Cancels the wait without leaving a lock behind.</param>
@@ -96,19 +98,11 @@ internal sealed class QueueReader : IDisposable
             IReadOnlyList<string> names = await _context.Client.NamesAsync(_path, cancellationToken);
             _listing = [.. QueueItemName.InOrder(_kind, names)];
             _retries.KeepOnly(names);
-            ReportOtherKinds(names);
+            Listed?.Invoke(names);
         }
 
         foreach ((string Name, long DueAt) item in _listing)
             _known.Enqueue(item);
-    }
-
-    private void ReportOtherKinds(IReadOnlyList<string> names)
-    {
-        HashSet<string> reported = _ofOtherKind;
-        _ofOtherKind = new(names.Where(name => QueueItemName.IsOfOtherKind(_kind, name)), StringComparer.Ordinal);
-        foreach (string name in _ofOtherKind.Where(name => !reported.Contains(name)))
-            _context.Logger.QueueItemOfOtherKind(_path / name, _kind);
     }
 
     /// <summary>Tries only one due item, so that items which the server refuses to return cannot keep the others waiting.</summary>

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
@@ -49,6 +50,21 @@ public sealed class QueueKindTests
         await fitting.UntilAttemptsAsync(1);
         Assert.Equal(["other"], fitting.Attempts);
         Assert.Empty(fitting.Events);
+    }
+
+    [Fact]
+    public async Task A_consumer_that_takes_one_item_per_call_logs_it_once_too()
+    {
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        await QueueConsumer.PutAsync(client, QueueKind.Delay, "other");
+        await QueueConsumer.PutAsync(client, QueueKind.Fifo, "one", "two");
+        var log = new FakeLogger();
+        var queue = new DistributedQueue(new(client, log, RecipeMetrics.Shared, TimeProvider.System), QueueConsumer.Path, new());
+
+        await using IQueueItem first = await queue.TakeAsync().FirstAsync(), second = await queue.TakeAsync().FirstAsync();
+
+        Assert.Single(log.Collector.GetSnapshot(), static entry => entry.Id == OtherKindEvent);
     }
 
     [Fact]
