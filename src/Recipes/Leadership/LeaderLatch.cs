@@ -14,8 +14,7 @@ internal sealed class LeaderLatch : ILeaderLatch
     // How long disposal waits for the body of a loop, which may itself be waiting for the code that disposes the latch.
     private static readonly TimeSpan LoopStopTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly AsyncLocal<bool> IsInLoop = new();
-
+    private readonly AsyncLocal<bool> _isInLoop = new();
     private readonly RecipeContext _context;
     private readonly QueueRules _rules;
     private readonly ContenderQueue _queue;
@@ -64,12 +63,7 @@ internal sealed class LeaderLatch : ILeaderLatch
     public ValueTask<LeaderTerm> WaitForLeadershipAsync(CancellationToken cancellationToken = default) =>
         WaitForTermAsync(isForLoop: false, cancellationToken);
 
-    public IAsyncEnumerable<LeaderTerm> TermsAsync(CancellationToken cancellationToken = default)
-    {
-        // This method is not an iterator, so the value flows into the caller's loop.
-        IsInLoop.Value = true;
-        return LoopAsync(cancellationToken);
-    }
+    public IAsyncEnumerable<LeaderTerm> TermsAsync(CancellationToken cancellationToken = default) => new Terms(LoopAsync(cancellationToken), _isInLoop);
 
     public async ValueTask<IReadOnlyList<Participant>> GetParticipantsAsync(CancellationToken cancellationToken = default)
     {
@@ -93,8 +87,10 @@ internal sealed class LeaderLatch : ILeaderLatch
         }
 
         QueueSnapshot queue = await new ContenderReader(_context.Client, _queue.Path, _rules).ListAsync(cancellationToken);
-        IEnumerable<string> candidates = queue.InOrder().Skip(1).Select(static entry => entry.Name);
-        if (_rules == QueueRules.Latch && HandoverRule.Refusal(candidates, static name => name, name => $"{_queue.Path / name}") is { } refusal)
+        IEnumerable<string> candidates = queue.InOrder().Skip(1)
+            .Where(entry => _rules == QueueRules.Latch || entry.Kind.BaseName == QueueRules.Latch.Kinds[0].BaseName)
+            .Select(static entry => entry.Name);
+        if (HandoverRule.Refusal(candidates, static name => name, name => $"{_queue.Path / name}") is { } refusal)
             throw new InvalidOperationException(OneLine($"{refusal} Call RequestHandoverAsync on the leader's own latch, or stop its instance."));
 
         // Keep the leader's ID, because observers need it and a leader that ignores the request never writes it back.
@@ -111,7 +107,7 @@ internal sealed class LeaderLatch : ILeaderLatch
         // The disposal continues in the background if the loop's body outlasts the wait, or is the caller.
         if (Volatile.Read(ref _term) is not { BelongsToLoop: true, HasResigned: false })
             await disposing;
-        else if (!IsInLoop.Value)
+        else if (!_isInLoop.Value)
             await disposing.WaitAsync(LoopStopTimeout, _context.Time).ConfigureAwait(RetryRules.NoThrow);
     }
 
@@ -271,6 +267,16 @@ internal sealed class LeaderLatch : ILeaderLatch
         catch (ObjectDisposedException) when (_disposedToken.IsCancellationRequested)
         {
             return null;
+        }
+    }
+
+    /// <summary>Marks the code that enumerates the terms. An iterator cannot, because its changes do not flow to its caller.</summary>
+    private sealed class Terms(IAsyncEnumerable<LeaderTerm> terms, AsyncLocal<bool> isInLoop) : IAsyncEnumerable<LeaderTerm>
+    {
+        public IAsyncEnumerator<LeaderTerm> GetAsyncEnumerator(CancellationToken cancellationToken = default)
+        {
+            isInLoop.Value = true;
+            return terms.GetAsyncEnumerator(cancellationToken);
         }
     }
 }

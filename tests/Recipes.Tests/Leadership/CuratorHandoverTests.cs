@@ -26,11 +26,12 @@ public sealed class CuratorHandoverTests() : RecipeContract(new EmbeddedFixture(
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_request_is_refused_without_a_write_while_a_Curator_latch_waits(bool isCuratorNext)
+    [InlineData(true, ElectionLayout.Latch)]
+    [InlineData(false, ElectionLayout.Latch)]
+    [InlineData(true, ElectionLayout.Selector)]
+    public async Task A_request_is_refused_without_a_write_while_a_Curator_latch_waits(bool isCuratorNext, ElectionLayout layout)
     {
-        await using LeaderLatch caller = NewLatch(_one), leader = NewLatch(_two);
+        await using LeaderLatch caller = NewLatch(_one, layout), leader = NewLatch(_two);
         await using LeaderTerm term = await leader.WaitForLeadershipAsync();
         if (!isCuratorNext)
             await JoinAsync("latch-");

@@ -37,6 +37,27 @@ public sealed class LatchLoopDisposalTests() : RecipeContract(new EmbeddedFixtur
         await Task.WhenAll(disposal, loop, successor).WaitAsync(Hang.Limit);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Disposal_waits_in_the_code_that_passed_the_terms_on_and_in_the_loop_of_another_latch(bool isInOtherLoop)
+    {
+        await using ILeaderLatch other = _two.CreateLeaderLatch("/other");
+        await using IAsyncEnumerator<LeaderTerm>? otherLoop = isInOtherLoop ? other.TermsAsync().GetAsyncEnumerator() : null;
+        LeaderLatch latch = NewLatch();
+        Task loop = isInOtherLoop ? LeadAsync(latch) : LeadAsync(latch.TermsAsync());
+        await _leads.Task.WaitAsync(Hang.Limit);
+
+        Task disposal = latch.DisposeAsync().AsTask();
+        await _isStopping.Task.WaitAsync(Hang.Limit);
+
+        Assert.Single(await RecipeFixture.ChildrenAsync(_one, Election));
+        bool hasWaited = !disposal.IsCompleted;
+        _mayReturn.SetResult();
+        await Task.WhenAll(disposal, loop).WaitAsync(Hang.Limit);
+        Assert.True(hasWaited);
+    }
+
     [Fact]
     public async Task The_body_can_dispose_its_latch_and_leads_until_it_returns()
     {
@@ -88,9 +109,11 @@ public sealed class LatchLoopDisposalTests() : RecipeContract(new EmbeddedFixtur
 
     private LeaderLatch NewLatch() => new(new(_one, NullLogger.Instance, RecipeMetrics.Shared, _time), Election, new LeaderLatchOptions());
 
-    private async Task LeadAsync(LeaderLatch latch)
+    private async Task LeadAsync(LeaderLatch latch) => await LeadAsync(latch.TermsAsync());
+
+    private async Task LeadAsync(IAsyncEnumerable<LeaderTerm> terms)
     {
-        await foreach (LeaderTerm term in latch.TermsAsync())
+        await foreach (LeaderTerm term in terms)
         {
             using CancellationTokenSource work = term.CreateLinkedTokenSource();
             _leads.SetResult();
