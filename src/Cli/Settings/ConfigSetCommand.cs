@@ -155,7 +155,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
     {
         WarnOfLookalike(call, stored, key);
         if (SettingSection.IsLikelyMeant(key, value, stored.Snapshot.Values.Keys))
-            call.Output.Note($"'{key}' is stored as a single value. To store a JSON list or object as a section, pass --section.");
+            call.Output.Note($"'{key}' counts as a single value. To store a JSON list or object as a section, pass --section.");
     }
 
     private static void WarnOfLookalike(Invocation call, StoredConfiguration stored, string key)

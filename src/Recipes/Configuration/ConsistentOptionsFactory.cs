@@ -5,8 +5,11 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Recipes;
 
 /// <summary>The setup and validation code of an options type, for callers that do not know the type.</summary>
-internal interface IOptionsSetup : IReplacedService
+internal interface IOptionsSetup
 {
+    /// <summary>The factory that the application would have without this library, reading the values that the guard has chosen.</summary>
+    object ForStartup { get; }
+
     /// <summary>The validation messages that are constant, and therefore cannot contain a configuration value.</summary>
     IEnumerable<string> FixedMessages { get; }
 
@@ -27,17 +30,12 @@ internal class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyA
 {
     public object Inner { get; protected init; } = new OptionsFactory<TOptions>(guards.Internals.WithStandardFactories(setups), postConfigures, validations);
 
-    /// <summary>The factory that the application would have without this library, reading the values that the guard has chosen.</summary>
-    public virtual object ForStartup =>
+    public object ForStartup =>
         Inner.GetType() == typeof(OptionsFactory<TOptions>) ? new OptionsFactory<TOptions>([new AllSteps(guards, setups, postConfigures)], [], validations) : Inner;
 
     public IEnumerable<string> FixedMessages => validations.OfType<ValidateOptions<TOptions>>().Select(static rule => rule.FailureMessage);
 
     public bool HasAsyncValidators => validations.Any(DotNetInternals.IsAsyncValidator);
-
-    protected bool HasOwnIOptions => guards.Internals.HasOwnIOptions<TOptions>();
-
-    protected int AsyncValidatorCount => validations.Count(DotNetInternals.IsAsyncValidator);
 
     public bool ValidatesAnnotations(string name) => guards.Internals.ValidatesAnnotations(typeof(TOptions), name, validations);
 

@@ -34,15 +34,6 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
 
     public Dictionary<string, LiveOptions> Instances { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>
-    /// .NET 11 does not start if options have both an asynchronous validator and the application's own <c>IOptions</c>. The validator that
-    /// <c>AddLiveOptions</c> adds must not cause that. With any factory but the standard one, .NET validates synchronously.
-    /// </summary>
-    public override object ForStartup => Instances.ContainsKey(Options.DefaultName) && OnlyAnnotationsAreAsync && HasOwnIOptions ? this : base.ForStartup;
-
-    /// <summary>Each instance has one validator for its annotations. Any further one is the application's, and must not be skipped.</summary>
-    private bool OnlyAnnotationsAreAsync => AsyncValidatorCount == Instances.Keys.Count(ValidatesAnnotations);
-
     public static void AddTo(IServiceCollection services)
     {
         if (Last(typeof(LiveOptionsFactory<TOptions>)) is not null)
@@ -72,8 +63,6 @@ internal sealed class LiveOptions(OptionsGuard guard, IOptionsSetup setup, strin
     private int _otherReloads;
 
     public OptionsGuard Guard => guard;
-
-    public string Name => name;
 
     /// <summary>The last valid object. Reading it runs no setup code and takes no lock.</summary>
     public object? Valid => _valid;

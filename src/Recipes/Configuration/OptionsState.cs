@@ -119,35 +119,21 @@ internal sealed class OptionsState
 
     private void AddContent(object value, int depth)
     {
-        switch (value)
-        {
-            case IConfiguration configuration:
-                _parts.AddRange(configuration.AsEnumerable().Select(static pair => (object?)(pair.Key, pair.Value)));
-                return;
-            case IDictionary dictionary:
-                AddItems(dictionary.Keys, depth);
-                AddItems(dictionary.Values, depth);
-                break;
-            case IEnumerable items:
-                AddItems(items, depth);
-                break;
-        }
+        Type type = value.GetType();
+        if (value is IConfiguration configuration)
+            _parts.AddRange(configuration.AsEnumerable().Select(static pair => (object?)(pair.Key, pair.Value)));
+        else if (value is IEnumerable items)
+            AddItems(items is IDictionary entries ? entries.Keys.Cast<object?>().Concat(entries.Values.Cast<object?>()) : items, depth);
+        if (value is IConfiguration || (value is IEnumerable && FieldComparison.IsStandardCollection(type)))
+            return;
 
-        switch (value)
-        {
-            case IEnumerable when FieldComparison.IsStandardCollection(value.GetType()):
-                break;
-            case var _ when _onlyKnownType is not null && value.GetType() != _onlyKnownType:
-                _parts.Add(value);
-                break;
-            case var _ when _onlyKnownType is null && DeferredValues.AreHeldBy(value.GetType()):
-                // Any getter of this object could read its deferred value.
-                AddItems(DeferredValues.FieldsToCompare(value.GetType()).Select(field => field.GetValue(value)), depth);
-                break;
-            default:
-                AddMembers(value, depth);
-                break;
-        }
+        // Any getter of an object that holds a deferred value could read that value, so its fields are copied instead.
+        if (_onlyKnownType is not null && type != _onlyKnownType)
+            _parts.Add(value);
+        else if (_onlyKnownType is null && DeferredValues.AreHeldBy(type))
+            AddItems(DeferredValues.FieldsToCompare(type).Select(field => field.GetValue(value)), depth);
+        else
+            AddMembers(value, depth);
     }
 
     private void AddItems(IEnumerable items, int depth)

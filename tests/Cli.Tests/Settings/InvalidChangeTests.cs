@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Reactive.Linq;
+using System.Text.RegularExpressions;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
@@ -41,6 +42,11 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     [InlineData("set Shop:Vat 21%")]
     [InlineData("set Shop:Vat 101 --json")]
     [InlineData("set Shop:Sizes [1,\"large\"] --section")]
+    [InlineData("set Shop:Codes:abc x")]
+    [InlineData("set Shop:Pool:Size 5")]
+    [InlineData("set Shop:Pool -1")]
+    [InlineData("set Strict:Typo 1")]
+    [InlineData("set Strict:Pattern (")]
     [InlineData("set Mail:Port smtp")]
     [InlineData("set Logging:LogLevel:Default Loud")]
     [InlineData("set Other refused")]
@@ -70,6 +76,7 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     [Theory]
     [InlineData("set Shop:Name slow", ExitCodes.CheckFailed, "Shop:Name=slow")]
     [InlineData("set Other slow", ExitCodes.CheckFailed, "Other=slow")]
+    [InlineData("set Strict:Pattern slow", ExitCodes.CheckFailed, "Strict:Pattern=slow")]
     [InlineData("set Shop:Vat 21% --keep-if-rejected", ExitCodes.Success, "Shop:Vat=21%")]
     [InlineData("revert 3", ExitCodes.CheckFailed, "Shop:Vat=21%")]
     [InlineData("rollback 2", ExitCodes.CheckFailed, "Shop:Vat=21%")]
@@ -201,10 +208,14 @@ public sealed class InvalidChangeTests : IAsyncLifetime
             .AddLiveOptions<Shop>("Shop");
         builder.Services.Configure<Shop>(static shop => _ = shop.Name == "slow" ? throw new TimeoutException() : 0);
         builder.Services.Configure<Mail>(builder.Configuration.GetSection("Mail"));
+        builder.Services.AddOptions<Strict>().BindConfiguration("Strict", static binder => binder.ErrorOnUnknownConfiguration = true)
+            .PostConfigure(static strict => _ = strict.Pattern == "slow" ? throw new TimeoutException() : new Regex(strict.Pattern, RegexOptions.None, Hang.Limit))
+            .ValidateOnStart();
         builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
         add?.Invoke(coordination);
         _host = builder.Build();
         _ = _host.Services.GetRequiredService<IOptions<Mail>>().Value;
+        _host.Services.GetRequiredService<IStartupValidator>().Validate();
     }
 
     /// <summary>Runs a change without <c>--wait</c>. The instance reports before the brief default wait begins.</summary>
@@ -243,6 +254,15 @@ public sealed class InvalidChangeTests : IAsyncLifetime
         public string? Name { get; set; }
 
         public List<int> Sizes { get; } = [];
+
+        public Dictionary<int, string> Codes { get; } = [];
+
+        public int Pool { get; set => field = value < 0 ? throw new ArgumentOutOfRangeException(nameof(value)) : value; }
+    }
+
+    public sealed class Strict
+    {
+        public string Pattern { get; set; } = "";
     }
 
     public sealed class Mail

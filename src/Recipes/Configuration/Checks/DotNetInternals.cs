@@ -27,6 +27,12 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
         return [.. validators?.Keys.Cast<object>().Select(key => key is (Type type, string name) ? guards.Of(type, name) : null).OfType<OptionsGuard>() ?? []];
     }
 
+    /// <summary>Creates the <c>IOptions</c> that the last open generic registration gives.</summary>
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their generic code.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The container would construct the same type.")]
+    public static object CreateIOptions(IServiceCollection registered, IServiceProvider services, Type options) => ActivatorUtilities.CreateInstance(
+        services, registered.Last(static service => service.ServiceType == typeof(IOptions<>) && !service.IsKeyedService).ImplementationType!.MakeGenericType(options));
+
     /// <summary>Returns a conversion error without the value, which may be a secret, or null for any other error.</summary>
     public static UnbindableException? ConversionError(Exception error, KeyReads? reads = null)
     {
@@ -38,7 +44,7 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
         // The logging filters name only the value, and fail as soon as they have read it.
         if (reads?.Last?.Contains("LogLevel:", StringComparison.OrdinalIgnoreCase) == true && message.EndsWith("' is not supported.", StringComparison.Ordinal))
             return new($"{reads.Last} is not a log level. Use one of {string.Join(", ", Enum.GetNames<LogLevel>())}.");
-        return error as UnbindableException;
+        return message.StartsWith("'ErrorOnUnknownConfiguration'", StringComparison.Ordinal) ? new(message) : error as UnbindableException;
     }
 
     /// <summary>Returns the member names in a data annotation's failure, or null. The rest of the message can contain a value.</summary>
@@ -85,11 +91,12 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
             : setups;
     }
 
-    public bool HasOwnIOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>()
-        where TOptions : class => services.GetService<IOptions<TOptions>>() is not CurrentOptions<TOptions>;
-
+    /// <summary>Version 11 runs the asynchronous validators of live options only beside its own <c>IOptions</c>, so it gets an unused one.</summary>
     public object? GetService(Type serviceType) =>
-        services.GetService(serviceType) is var service && service is IReplacedService replaced ? replaced.ForStartup : service;
+        serviceType.Name == typeof(IOptions<>).Name && registered.Any(service => service.ImplementationInstance is LiveOptionsBinding { Name: "" } live
+            && live.Type == serviceType.GenericTypeArguments[0])
+            ? CreateIOptions(new ServiceCollection().AddOptions(), services, serviceType.GenericTypeArguments[0])
+            : services.GetService(serviceType) is var service && service is IOptionsSetup setup ? setup.ForStartup : service;
 
     /// <summary>Version 10 captures the options builder, and version 11 its name. Native AOT may show neither.</summary>
     private static string NameIn(Delegate step) => CapturedBy(step).OfType<Delegate>().SelectMany(CapturedBy)

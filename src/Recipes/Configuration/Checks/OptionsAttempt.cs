@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
@@ -20,7 +21,8 @@ internal sealed record OptionsAttempt(PinnedValues Values, KeyReads Reads, objec
 
     /// <summary>Whether the error is neither a conversion nor a validation error, so that the same values may work later.</summary>
     public bool MayBeTransient =>
-        Error is not (null or OptionsValidationException or FormatException or OverflowException) && DotNetInternals.ConversionError(Error, Reads) is null;
+        Error is not (null or OptionsValidationException or FormatException or OverflowException) && DotNetInternals.ConversionError(Error, Reads) is null
+        && Error.GetBaseException() is not (ValidationException or (ArgumentException and not ArgumentNullException));
 
     public static OptionsAttempt Run(IOptionsSetup setup, string name, PinnedValues? values = null)
     {
@@ -82,6 +84,7 @@ internal sealed record OptionsFailure(OptionsAttempt Attempt, string Reason, boo
     private IEnumerable<string> ChangedIn(SnapshotProvider provider)
     {
         (ConfigurationValues? valid, ConfigurationValues failed) = (Valid?.Of(provider), Key is null ? Attempt.Values.Of(provider) : provider.Values);
-        return valid?.KeysThatDiffer(failed).Where(key => Key?.Equals(key, StringComparison.OrdinalIgnoreCase) ?? Attempt.Reads.Saw(key, failed)) ?? [];
+        return valid?.KeysThatDiffer(failed).Where(key => Key?.Equals(key, StringComparison.OrdinalIgnoreCase)
+            ?? (Attempt.Reads.Saw(key, failed) || Attempt.Reads.Saw(key, valid))) ?? [];
     }
 }

@@ -211,7 +211,7 @@ internal sealed class OptionsGuard(Type type, string name, OptionsGuards host)
     private object Fail(IOptionsSetup setup, OptionsAttempt attempt, OptionsAttempt? good, bool retries)
     {
         // A rule can depend on other options, which earlier values do not bring back.
-        bool preventsStart = IsLive || (ValidatesOnStart && good is not null && attempt.Error is OptionsValidationException);
+        bool preventsStart = IsLive || (ValidatesOnStart && good is not null && (attempt.Error is OptionsValidationException || !good.AgreesWith(attempt.Values)));
 
         // Removing a key is no mistake, but an invalid value in the same change is one.
         bool hasInvalidValue = !attempt.MayBeTransient && good?.UsesKeyRemovedIn(attempt) == true && Run(setup, good.WithoutKeysRemovedIn(attempt)).Error is null;

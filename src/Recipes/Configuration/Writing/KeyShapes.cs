@@ -16,7 +16,8 @@ internal static class KeyShapes
             && Describe(MixedIn(plan.After.Values).Except(MixedIn(plan.Before.Snapshot.Values), StringComparer.OrdinalIgnoreCase)) is { } problem)
         {
             throw new CoordinationException(
-                ErrorCode.BadArguments, $"Nothing was changed. With this change, {problem} To keep both, pass --allow-mixed-shape.", plan.Before.Root);
+                ErrorCode.BadArguments, $"Nothing was changed. With this change, {problem} To keep both, pass --allow-mixed-shape. "
+                    + "To replace a list, store a JSON array with --section.", plan.Before.Root);
         }
 
         static IEnumerable<string> MixedIn(IReadOnlyDictionary<string, string?> values) =>
