@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Coordination.Protocol;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -21,9 +22,10 @@ public sealed class ConnectionSettings
         (TlsOptions tls, SaslOptions sasl) = (options.Tls, options.Sasl);
         IsChrootFromSettingsDirectory = options.Folder is { Section: not null } folder && ChrootOf(folder.Address) == ChrootOf(options.ConnectionString);
         HasHostedServer = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IHostedServer)) == true;
+        FallbackDirectory = options.FallbackDirectory ?? services.GetService<IConfiguration>()?["Coordination:FallbackDirectory"]?.Trim();
         _values =
         [
-            options.ConnectionString, options.AllowReadOnly, HasHostedServer,
+            options.ConnectionString, options.AllowReadOnly, HasHostedServer, FallbackDirectory,
             tls.Enabled, tls.CertificateFile, tls.KeyFile, tls.KeyPassword, tls.AuthoritiesFile, tls.ServerName,
             sasl.Mechanism, sasl.UserName, sasl.Password, sasl.ServiceName, sasl.ServerName,
             services.GetRequiredService<IOptionsMonitor<CoordinationHooks>>().Get(name).ConfigureTls,
@@ -37,7 +39,10 @@ public sealed class ConnectionSettings
     /// <summary>Gets a value indicating whether the application runs a server itself, so that no znode can be created before it starts.</summary>
     public bool HasHostedServer { get; }
 
-    /// <summary>Returns whether other settings reach the same servers and chroot, with the same security and identity.</summary>
+    /// <summary>Gets the client's <see cref="CoordinationOptions.FallbackDirectory"/>, or else that of the <c>Coordination</c> section.</summary>
+    public string? FallbackDirectory { get; }
+
+    /// <summary>Returns whether other settings have the same servers, chroot, security, identity and fallback directory.</summary>
     /// <param name="other">The settings to compare with.</param>
     /// <returns><see langword="false"/> if they differ, or if <paramref name="other"/> is <see langword="null"/>.</returns>
     public bool Matches(ConnectionSettings? other) => other is not null && _values.SequenceEqual(other._values);

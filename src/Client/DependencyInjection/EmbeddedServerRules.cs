@@ -52,8 +52,10 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
     public string? FindConflict(CoordinationOptions options) => options.ConnectionString.Length > 0 && IsForThisClient
         ? $"The client has the connection string '{options.ConnectionString}', and the application also calls AddEmbeddedCoordinationServer "
             + (Host is { } host ? $"in the environment '{host.EnvironmentName}'. " : "without a host environment. ")
-            + "An embedded server gives each instance its own locks, leaders and data. In a deployment, remove that call. In a test, use the "
-            + "Development environment or one with 'Test' in its name, or call UseEmbeddedCoordinationServer."
+            + (MayReplaceAddress
+                ? "The embedded server cannot replace a connection string that is set in PostConfigure. Set it in Configure instead."
+                : "An embedded server gives each instance its own locks, leaders and data. In a deployment, remove that call. In a test, use the "
+                    + "Development environment or one with 'Test' in its name, or call UseEmbeddedCoordinationServer.")
         : null;
 
     /// <summary>Ignores case only at the start of a word, so that "e2e-test" matches and "latest" does not.</summary>

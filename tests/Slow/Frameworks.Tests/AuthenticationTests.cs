@@ -139,15 +139,21 @@ public sealed class AuthenticationTests : ApplicationFixture
         await AssertQuietAsync();
     }
 
-    [Fact]
-    public async Task The_stored_key_that_Microsoft_Identity_Web_reads_too_early_causes_a_warning()
+    [Theory]
+    [InlineData("Development", 1)]
+    [InlineData("Production", 0)]
+    public async Task The_stored_key_that_Microsoft_Identity_Web_reads_early_is_missed_only_in_Development(string environment, int warnings)
     {
         await BuildAsync(
             Source.Server,
             [$"AzureAd:Instance={Mock.Url}/", "AzureAd:ClientId=orders", "AzureAd:EnablePiiLogging=true"],
-            static builder => builder.Services.AddAuthentication().AddMicrosoftIdentityWebApi(builder.Configuration));
+            builder =>
+            {
+                builder.Environment.EnvironmentName = environment;
+                builder.Services.AddAuthentication().AddMicrosoftIdentityWebApi(builder.Configuration);
+            });
 
-        Assert.Contains("'AzureAd:EnablePiiLogging' was read before", Assert.Single(Warnings), StringComparison.Ordinal);
+        Assert.Equal(warnings, Warnings.Count(static warning => warning.Contains("'AzureAd:EnablePiiLogging' was read before", StringComparison.Ordinal)));
     }
 
     private static string Token(string issuer, string audience, SigningCredentials signing) => new JsonWebTokenHandler().CreateToken(

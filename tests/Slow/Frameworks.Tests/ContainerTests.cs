@@ -70,7 +70,7 @@ public sealed class ContainerTests : ApplicationFixture
     [InlineData("Autofac", true)]
     [InlineData("Lamar", false)]
     [InlineData("Lamar", true)]
-    public async Task A_change_to_live_options_warns_only_after_IOptions_has_returned_them(string container, bool readsBeforeStart)
+    public async Task IOptions_has_the_current_value_of_live_options(string container, bool readsBeforeStart)
     {
         await BuildAsync(Source.Server, ["Prices:Vat=19"], builder =>
         {
@@ -78,26 +78,17 @@ public sealed class ContainerTests : ApplicationFixture
             builder.AddCoordination().AddLiveOptions<Prices>("Prices");
         });
         App.MapGet("/live", static (HttpContext context) => context.RequestServices.GetRequiredService<IOptionsSnapshot<Prices>>().Value.Vat);
-        App.MapGet("/first", static (HttpContext context) => context.RequestServices.GetRequiredService<IOptions<Prices>>().Value.Vat);
+        App.MapGet("/current", static (HttpContext context) => context.RequestServices.GetRequiredService<IOptions<Prices>>().Value.Vat);
         if (readsBeforeStart)
             Assert.Equal(19, App.Services.GetRequiredService<IOptions<Prices>>().Value.Vat);
         await App.StartAsync();
         Assert.Equal("19", await GetAsync("/live"));
-        if (!readsBeforeStart)
-            await ChangeAsync("Prices:Vat=20");
+        Assert.Equal("19", await GetAsync("/current"));
 
-        // .NET 11 fills IOptions itself at the start, so a later read leaves no evidence.
-        bool startFillsIOptions = typeof(IOptions<>).Assembly.GetName().Version!.Major >= 11;
-        string first = readsBeforeStart || startFillsIOptions ? "19" : "20";
-        Assert.Equal(first, await GetAsync("/first"));
+        await ChangeAsync("Prices:Vat=21");
+
+        Assert.Equal(("21", "21"), (await GetAsync("/current"), await GetAsync("/live")));
         await AssertQuietAsync();
-
-        ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(App.Services.GetRequiredService<ICoordinationClient>(), "/config");
-        await App.Services.GetRequiredService<IConfigurationWriter>().SetAsync("Prices:Vat", "21");
-
-        string[] missed = readsBeforeStart || !startFillsIOptions ? ["Prices:Vat"] : [];
-        Assert.Equal(missed, Assert.Single(await rollout.WaitAsync(Hang.Limit)).Warnings.Select(static warning => warning.Key));
-        Assert.Equal((first, "21"), (await GetAsync("/first"), await GetAsync("/live")));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ internal sealed class EarlyAssignments(IConfiguration configuration)
     /// <summary>Looks up the value now, because an assignment overwrites the earlier sources before it reaches this one.</summary>
     public void RecordRead(string key)
     {
-        if (!IsLookingUp && !ImmediateLoad.Running.Value)
+        if (!IsLookingUp && !ImmediateLoad.IsReading(configuration))
             _last = new(key, _returned[key] = LookUp(key));
     }
 

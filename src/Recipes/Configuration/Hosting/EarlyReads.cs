@@ -81,7 +81,7 @@ internal sealed class EarlyReads(IConfiguration configuration, Lazy<Configuratio
 
     private bool BeginRead()
     {
-        bool isEarly = !_hasStopped && !ImmediateLoad.Running.Value;
+        bool isEarly = !_hasStopped && !ImmediateLoad.IsReading(configuration);
         _ = isEarly ? load.Value : null;
         return isEarly;
     }

@@ -1,6 +1,5 @@
 using Coordination.Client;
 using Coordination.Protocol;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -18,11 +17,10 @@ internal static class HostClient
         IHostEnvironment host = services.GetRequiredService<IHostEnvironment>();
         try
         {
-            CoordinationOptions options = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString());
-            string? directory = options.FallbackDirectory ?? services.GetService<IConfiguration>()?["Coordination:FallbackDirectory"]?.Trim();
-            source.ConnectionString = options.ConnectionString;
-            registration.Fallback = FallbackFile.Locate(source, host.EnvironmentName, host.ApplicationName, directory);
-            (registration.Client, registration.Connection) = (services.OfClient<ICoordinationClient>(key), new(services, key));
+            source.ConnectionString = services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(key?.ToString()).ConnectionString;
+            ConnectionSettings settings = new(services, key);
+            registration.Fallback = FallbackFile.Locate(source, host.EnvironmentName, host.ApplicationName, settings.FallbackDirectory);
+            (registration.Client, registration.Connection) = (services.OfClient<ICoordinationClient>(key), settings);
         }
         catch (Exception e) when (registration.Tool is not null)
         {

@@ -49,6 +49,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         ConfigurationRegistration registration = source.Registration;
         configuration.Add(source);
         Lazy<ConfigurationValues?> load = new(LoadEarly);
+        ImmediateLoad.IsApplication.Value = true;
         (registration.EarlyReads, registration.EarlyAssignments) = (new(configuration, load), new(configuration));
         if (source.LoadImmediately)
             _ = load.Value;

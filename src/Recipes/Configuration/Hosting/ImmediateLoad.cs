@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
@@ -11,8 +12,13 @@ namespace Coordination.Recipes;
 /// <param name="Error">Why the host must not start. It is thrown by <c>Build()</c>, unless the connection settings have changed by then.</param>
 internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSettings? Connection, Exception? Error, TimeoutException? Unanswered)
 {
-    /// <summary>Whether the caller is part of a load, whose client reads the configuration for its own settings.</summary>
-    public static AsyncLocal<bool> Running { get; } = new();
+    private static readonly ConcurrentDictionary<IConfiguration, bool> Loading = new();
+
+    /// <summary>Marks the code that has added a source. The client's threads do not inherit it, and must not wait for their own load.</summary>
+    public static AsyncLocal<bool> IsApplication { get; } = new();
+
+    /// <summary>Whether the caller is part of a load, whose client reads the configuration for its own settings and hooks.</summary>
+    public static bool IsReading(IConfiguration configuration) => Loading.ContainsKey(configuration) && !IsApplication.Value;
 
     /// <summary>Reads the values with a temporary client, which has the settings that are registered so far. Nothing is written.</summary>
     /// <returns>Null if the client uses an embedded server, which is available only once the host is built.</returns>
@@ -20,8 +26,9 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
     public static ImmediateLoad? Run(IServiceCollection registered, IConfiguration configuration, CoordinationConfigurationSource source)
     {
         IServiceCollection services = new ServiceCollection();
+        bool hasSharedObject = false;
         foreach (ServiceDescriptor service in registered)
-            services.Add(service);
+            services.Add(service.ImplementationFactory is { } create ? new(service.ServiceType, s => Track(create(s)), service.Lifetime) : service);
 
         // A container does not dispose instances. It would dispose the application's configuration and log providers.
         services.AddSingleton(configuration).AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
@@ -32,7 +39,7 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
         ServiceProvider container = services.BuildServiceProvider();
         ConfigurationRegistration final = source.Registration;
         ConfigurationRegistration temporary = new() { UsesHostClient = true, ClientKey = final.ClientKey, IsUnderTestHost = final.IsUnderTestHost, Print = final.Print };
-        Running.Value = true;
+        (Loading[configuration], IsApplication.Value) = (true, false);
         try
         {
             if (HostClient.Connect(container, source, temporary) is not null)
@@ -42,7 +49,8 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
             final.Client = temporary.Client;
             using var provider = new CoordinationConfigurationProvider(source, temporary);
             provider.Load();
-            return new(provider.Values, temporary.Connection, Error: null, provider.State.Failure as TimeoutException);
+            ConfigurationValues usable = provider.Values.Keys.Where(StopsSerilog).Aggregate(provider.Values, static (values, pair) => values.Without(pair.Key));
+            return new(usable, temporary.Connection, Error: null, provider.State.Failure as TimeoutException);
         }
         catch (Exception e)
         {
@@ -53,8 +61,20 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
         finally
         {
             final.Client = null;
-            Task.WaitAny(Task.Run(() => container.DisposeAsync().AsTask()));
-            Running.Value = false;
+            Task.WaitAny(Task.Run(() => (hasSharedObject ? temporary.Client : (IAsyncDisposable)container)?.DisposeAsync().AsTask() ?? Task.CompletedTask));
+            IsApplication.Value = Loading.TryRemove(configuration, out _);
+        }
+
+        // A factory of the application can return an object that it goes on using, which the container would dispose.
+        object Track(object created)
+        {
+            hasSharedObject |= created is (IDisposable or IAsyncDisposable) and not ICoordinationClient && created.GetType().Namespace?.Split('.')[0] != nameof(Coordination);
+            return created;
         }
     }
+
+    /// <summary>Serilog throws if it starts with a level that it does not know, such as <c>Trace</c>, but ignores one that arrives later.</summary>
+    private static bool StopsSerilog(KeyValuePair<string, string?> pair) => KeySections.IsAtOrUnder(pair.Key, "Serilog:MinimumLevel")
+        && pair.Value?.Trim().ToUpperInvariant() is not (null or "" or "VERBOSE" or "DEBUG" or "INFORMATION" or "WARNING" or "ERROR" or "FATAL" or ['$', ..])
+        && !pair.Key.EndsWith("ControlledBy", StringComparison.OrdinalIgnoreCase);
 }

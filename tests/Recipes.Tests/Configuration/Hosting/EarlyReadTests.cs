@@ -130,6 +130,86 @@ public sealed class EarlyReadTests : HostFixture
         Assert.Contains("when the application restarts", Assert.Single(Log.Problems()), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Hook_that_reads_the_configuration_on_a_thread_of_the_client_does_not_block_the_load()
+    {
+        await WriteAsync("/config/Db", "stored");
+        HostApplicationBuilder builder = Builder(Server.ConnectionString);
+        bool hasBlocked = false;
+        builder.Services.AddCoordination(_ =>
+        {
+            var hook = new Thread(() => builder.Configuration.GetValue<string>("Tls:Pin"));
+            hook.UnsafeStart();
+            hasBlocked |= !hook.Join(Hang.Limit);
+        });
+
+        Assert.Equal(("stored", false), (builder.Configuration["Db"], hasBlocked));
+        builder.Build().Dispose();
+    }
+
+    [Fact]
+    public async Task Reads_on_several_threads_of_the_application_all_get_the_stored_value()
+    {
+        await WriteAsync("/config/Db", "stored");
+        HostApplicationBuilder builder = Builder(Server.ConnectionString);
+
+        string?[] values = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Task.Run(() => builder.Configuration["Db"])));
+
+        Assert.All(values, static value => Assert.Equal("stored", value));
+        builder.Build().Dispose();
+    }
+
+    [Theory]
+    [InlineData("Trace", null)]
+    [InlineData("debug", "debug")]
+    [InlineData("$control", "$control")]
+    public async Task Early_read_gets_no_level_that_would_make_Serilog_throw(string stored, string? expected)
+    {
+        await WriteAsync("/config/Serilog/MinimumLevel/Default", stored);
+        HostApplicationBuilder builder = Builder(Server.ConnectionString);
+
+        Assert.Equal(expected, builder.Configuration["Serilog:MinimumLevel:Default"]);
+        using IHost host = builder.Build();
+
+        Assert.Equal(expected is null, Log.Text().Contains("was read before the host was built", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Fallback_directory_that_is_set_after_the_first_read_serves_during_an_outage()
+    {
+        await WriteAsync("/config/Db", "stored");
+        using var directory = new TempDirectory();
+        Build(Hang.Limit).Dispose();
+        await Server.StopAsync();
+
+        using IHost host = Build(Brief);
+
+        Assert.Equal("stored", ConfigurationOf(host)["Db"]);
+
+        IHost Build(TimeSpan timeout)
+        {
+            HostApplicationBuilder builder = Builder(Server.ConnectionString);
+            _source.ConnectTimeout = timeout;
+            _ = builder.Configuration["Unstored"];
+            builder.Configuration.AddInMemoryCollection([new("Coordination:FallbackDirectory", directory.Path)]);
+            return builder.Build();
+        }
+    }
+
+    [Fact]
+    public async Task Early_load_does_not_dispose_an_object_of_the_application()
+    {
+        await WriteAsync("/config/Db", "stored");
+        using var vault = new MemoryStream();
+        HostApplicationBuilder builder = Builder(Server.ConnectionString);
+        builder.Services.AddSingleton(_ => vault).AddOptions<CoordinationOptions>().Configure<MemoryStream>(static (_, _) => { });
+
+        Assert.Equal("stored", builder.Configuration["Db"]);
+
+        Assert.True(vault.CanRead);
+        builder.Build().Dispose();
+    }
+
     private HostApplicationBuilder Builder(string address) =>
         NewBuilder(address, "/config", configure: source => (_source = source).Registration.Print = static _ => { });
 }
