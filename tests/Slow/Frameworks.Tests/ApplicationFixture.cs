@@ -50,7 +50,7 @@ public abstract class ApplicationFixture : IAsyncLifetime
     }
 
     /// <summary>Stores settings of the form <c>key=value</c>, which override the <paramref name="local"/> ones, and builds the application.</summary>
-    protected async Task BuildAsync(Source source, string[] stored, Action<WebApplicationBuilder> configure, string[]? local = null)
+    protected async Task BuildAsync(Source source, string[] stored, Action<WebApplicationBuilder> configure, string[]? local = null, string environment = "Production")
     {
         _store = source switch
         {
@@ -61,7 +61,7 @@ public abstract class ApplicationFixture : IAsyncLifetime
         await WriteAsync(stored);
 
         WebApplicationBuilder builder = WebApplication.CreateBuilder(
-            new WebApplicationOptions { ContentRootPath = Files.Path, EnvironmentName = "Production" });
+            new WebApplicationOptions { ContentRootPath = Files.Path, EnvironmentName = environment });
         builder.Configuration.Sources.Clear();
         builder.Configuration.AddCommandLine(["Kestrel:Endpoints:Main:Url=http://127.0.0.1:0", .. local ?? []]);
         builder.Logging.ClearProviders().AddProvider(new FakeLoggerProvider(_log));

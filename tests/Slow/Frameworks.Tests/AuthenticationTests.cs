@@ -147,11 +147,8 @@ public sealed class AuthenticationTests : ApplicationFixture
         await BuildAsync(
             Source.Server,
             [$"AzureAd:Instance={Mock.Url}/", "AzureAd:ClientId=orders", "AzureAd:EnablePiiLogging=true"],
-            builder =>
-            {
-                builder.Environment.EnvironmentName = environment;
-                builder.Services.AddAuthentication().AddMicrosoftIdentityWebApi(builder.Configuration);
-            });
+            static builder => builder.Services.AddAuthentication().AddMicrosoftIdentityWebApi(builder.Configuration),
+            environment: environment);
 
         Assert.Equal(warnings, Warnings.Count(static warning => warning.Contains("'AzureAd:EnablePiiLogging' was read before", StringComparison.Ordinal)));
     }
