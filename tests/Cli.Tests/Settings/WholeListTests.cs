@@ -15,7 +15,13 @@ public sealed class WholeListTests : IAsyncLifetime
 {
     private static readonly Dictionary<string, string?> Local = new(StringComparer.Ordinal)
     {
-        ["L:0"] = "x", ["L:1"] = "y", ["L:2"] = "z", ["N:0:Secret"] = "s", ["N:0:Tags:0"] = "t", ["N:0:Tags:1"] = "u", ["N:1:Secret"] = "r",
+        ["L:0"] = "x",
+        ["L:1"] = "y",
+        ["L:2"] = "z",
+        ["N:0:Secret"] = "s",
+        ["N:0:Tags:0"] = "t",
+        ["N:0:Tags:1"] = "u",
+        ["N:1:Secret"] = "r",
     };
 
     private TestTool _tool = null!;
