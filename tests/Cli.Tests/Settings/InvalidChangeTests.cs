@@ -24,6 +24,8 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     private CommitPause _pause = null!;
     private IHost? _host;
 
+    private Shop Current => _host!.Services.GetRequiredService<IOptions<Shop>>().Value;
+
     public async ValueTask InitializeAsync()
     {
         _tool = await TestTool.StartAsync();
@@ -106,20 +108,58 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/config", "Mail:Port", ExitCodes.Success)]
-    [InlineData("/config", "Shop:Vat", ExitCodes.CheckFailed)]
-    [InlineData("/runtime", "Shop:Vat", ExitCodes.CheckFailed)]
-    public async Task A_valid_change_is_not_undone_for_the_concurrent_typo_of_another_client(string root, string key, int exitCode)
+    [InlineData("set Shop:Admins a --replace-shape --yes")]
+    [InlineData("set Shop:Admins [\"a\"] --replace-shape --yes")]
+    [InlineData("set Shop:Limits {\"Max\":2}")]
+    public async Task A_single_value_for_a_list_or_section_is_undone_although_a_local_source_has_its_children(string change)
+    {
+        await RunAsync("set Shop:Admins [\"a\",\"b\"] --section");
+        Start(local: ["Shop:Admins:0=x", "Shop:Admins:1=y", "Shop:Admins:2=z", "Shop:Limits:Max=1"]);
+        string before = await ValuesAsync();
+
+        (await RunSettledAsync(change)).Expect(ExitCodes.CheckFailed, Undone);
+
+        Assert.Equal(before, await ValuesAsync());
+        Assert.Equal(["a", "b"], Current.Admins);
+    }
+
+    [Theory]
+    [InlineData("set Shop:Admins a --allow-mixed-shape")]
+    [InlineData("set Shop:Codes:1 one")]
+    [InlineData("set Shop:Limits ")]
+    public async Task A_forced_mixed_shape_a_local_single_value_and_an_empty_value_are_no_rejection(string change)
+    {
+        await RunAsync("set Shop:Admins [\"a\",\"b\"] --section");
+        await RunAsync("set Shop:Codes:0 zero");
+        Start(local: ["Shop:Admins:2=z", "Shop:Codes=none", "Shop:Limits:Max=1"]);
+
+        (await RunSettledAsync(change)).Expect(ExitCodes.Success, "0 rejected.");
+
+        Assert.Equal(["a", "b"], Current.Admins);
+        Assert.Equal(1, Current.Limits["Max"]);
+    }
+
+    [Theory]
+    [InlineData("/config", "Mail:Port", false)]
+    [InlineData("/config", "Shop:Vat", false)]
+    [InlineData("/config", "Shop:Vat", true)]
+    [InlineData("/runtime", "Shop:Vat", false)]
+    public async Task A_valid_change_is_not_undone_for_the_concurrent_typo_of_another_client(string root, string key, bool isAppliedFirst)
     {
         Start(AddMissingRoot);
 
         CommandResult result = await RunSettledAsync("set Shop:Name b", async () =>
         {
+            if (isAppliedFirst)
+                await SettleAsync();
             await new ConfigurationWriter(_tool.Client, root).SetAsync(key, "typo");
             await Eventually.HoldsAsync(async () => (await SettleAsync())[0].State == RolloutState.Rejected, static () => "Nothing is rejected.");
         });
 
-        result.Expect(exitCode);
+        // The instance reads the two changes one by one or together. It cannot show that the cause is in another root.
+        bool isInEffect = Current.Name == "b";
+        Assert.True(isInEffect || (key == "Shop:Vat" && !isAppliedFirst));
+        result.Expect(isInEffect && root == "/config" ? ExitCodes.Success : ExitCodes.CheckFailed);
         Assert.Equal("b", (await RunAsync("get Shop:Name")).Output);
     }
 
@@ -191,9 +231,9 @@ public sealed class InvalidChangeTests : IAsyncLifetime
         source.Optional = true;
     });
 
-    private void Start(Action<ICoordinationBuilder>? add = null)
+    private void Start(Action<ICoordinationBuilder>? add = null, string[]? local = null)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop", Args = local });
         ICoordinationBuilder coordination = builder.Services.AddCoordination(_tool.Server.ConnectionString).UseTestClock()
             .AddConfiguration("/config", static source =>
             {
@@ -254,6 +294,10 @@ public sealed class InvalidChangeTests : IAsyncLifetime
         public string? Name { get; set; }
 
         public List<int> Sizes { get; } = [];
+
+        public List<string> Admins { get; } = [];
+
+        public Dictionary<string, int> Limits { get; } = [];
 
         public Dictionary<int, string> Codes { get; } = [];
 

@@ -69,10 +69,12 @@ internal sealed class BindingInspector(bool isStrict)
         if (!string.IsNullOrEmpty(text))
         {
             bool mayBeDecoded = !isRoot && children.Length == 0 && _collectionDepth == 0 && bound is not (null or ICollection { Count: 0 });
-            Add(new(
-                key,
-                mayBeDecoded ? null : "must be a section, so its single value is ignored. Store one key for each element or property.",
-                children.Length == 0 ? $"{key} is a single value, but must be a section." : null));
+
+            // Children from another source would silently take the place of a stored value.
+            bool isAlone = children.Length == 0
+                || SnapshotScope.Current?.Pinned.Values.Any(stored => stored.Keys.GetValueOrDefault(key) == text && !stored.ChildrenOf(key).Any()) == true;
+            Add(new(key, mayBeDecoded ? null : "must be a section, so its single value is ignored. Store one key for each element or property.",
+                isAlone ? $"{key} is a single value, but must be a section." : null));
         }
 
         if (bound is null && children.Length > 0)
