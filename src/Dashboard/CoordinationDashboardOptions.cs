@@ -8,7 +8,7 @@ namespace Coordination.Dashboard;
 /// <summary>Provides options for the dashboard.</summary>
 /// <remarks>
 /// By default, the dashboard is read-only. In the Development environment, it answers direct requests from the local machine. In any other
-/// environment, viewers need a login token, which the application logs when it starts.
+/// environment, it is closed until you set <see cref="ReadPolicy"/>, <see cref="LoginToken"/> or <see cref="TrustLoopback"/>.
 /// </remarks>
 public sealed class CoordinationDashboardOptions
 {
@@ -17,22 +17,19 @@ public sealed class CoordinationDashboardOptions
     /// <summary>Gets or sets the service key of a keyed client, or <see langword="null"/> to use the default client.</summary>
     public object? ServiceKey { get; set; }
 
-    /// <summary>Gets or sets the name of the authorization policy that viewers must satisfy. It replaces the generated login token.</summary>
+    /// <summary>Gets or sets the name of the authorization policy that viewers must satisfy.</summary>
     /// <remarks>A viewer can read every znode that the client can read.</remarks>
     public string? ReadPolicy { get; set; }
 
     /// <summary>
     /// Gets or sets a login token that viewers need in every environment, in addition to any <see cref="ReadPolicy"/>. It is never logged.
     /// </summary>
-    /// <remarks>
-    /// Set it if several application instances serve one address, because each would otherwise generate its own token. It must have at
-    /// least 16 characters from the Base64 or Base64url alphabet.
-    /// </remarks>
+    /// <remarks>It must have at least 16 characters from the Base64 or Base64url alphabet.</remarks>
     public string? LoginToken { get; set; }
 
     /// <summary>
     /// Gets or sets a value that indicates whether direct requests from the local machine are trusted outside the Development environment
-    /// too. If so, no login token is generated. The default is <see langword="false"/>.
+    /// too. The default is <see langword="false"/>.
     /// </summary>
     /// <remarks>
     /// A reverse proxy or tunnel on the same machine can make every request look local, and would then expose the dashboard.

@@ -13,7 +13,6 @@ internal static partial class DashboardLog
     [LoggerMessage(5001, LogLevel.Error, "The dashboard failed to read data for a page.")]
     public static partial void ReadFailed(this ILogger logger, Exception exception);
 
-    /// <summary>Logged as a warning, because production logs often omit lower levels and the log is the only source of the token.</summary>
-    [LoggerMessage(5002, LogLevel.Warning, "The dashboard has no ReadPolicy, so viewers need a login token. To sign in, open {Url}")]
-    public static partial void LoginTokenGenerated(this ILogger logger, string url);
+    [LoggerMessage(5003, LogLevel.Warning, AccessGuard.Closed)]
+    public static partial void DashboardClosed(this ILogger logger);
 }

@@ -10,11 +10,16 @@ namespace Coordination.Dashboard;
 /// <remarks>
 /// The policies are evaluated here, not through endpoint metadata, which <c>AllowAnonymous</c> on a parent group would disable.
 /// </remarks>
-internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginToken? token)
+internal sealed class AccessGuard(CoordinationDashboardOptions options, bool isDevelopment)
 {
+    public const string Closed = "The dashboard is closed. Outside the Development environment, set its ReadPolicy, LoginToken or TrustLoopback option.";
+
     private const string WriteHeader = "X-Coordination-Dashboard";
 
     private readonly RequestOrigin _origin = new(options.AllowedHosts);
+
+    /// <summary>Whether nothing says who may view. A request from this machine proves nothing, because a proxy may be forwarding it.</summary>
+    public bool IsClosed => !isDevelopment && options is { ReadPolicy: null, LoginToken: null, TrustLoopback: false };
 
     /// <param name="isFile">
     /// Whether a static file is requested. Static files need no login token, because the browser must first load the script that sends the
@@ -24,12 +29,14 @@ internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginTok
     /// <exception cref="RequestRejectedException">The viewer may not read.</exception>
     public async Task<bool> AdmitAsync(HttpContext context, bool isFile)
     {
-        if (options.ReadPolicy is null && token is null && !RequestOrigin.IsLocal(context))
+        if (IsClosed)
+            throw Forbidden(Closed);
+        if (options is { ReadPolicy: null, LoginToken: null } && !RequestOrigin.IsLocal(context))
             throw Forbidden("The dashboard answers only direct requests from its own machine. To allow others, set its ReadPolicy or LoginToken option.");
         if (!_origin.HasExpectedHost(context))
             throw Forbidden("The dashboard does not accept this host name on a loopback address. Use localhost, or add the name to AllowedHosts.");
-        if (!isFile)
-            token?.Require(context);
+        if (!isFile && options.LoginToken is { } token)
+            LoginToken.Require(context, token);
         if (options.ReadPolicy is null)
             return true;
 

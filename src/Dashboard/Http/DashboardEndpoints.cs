@@ -3,6 +3,9 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
@@ -22,13 +25,15 @@ internal sealed class DashboardEndpoints
 
     public DashboardEndpoints(IServiceProvider services, CoordinationDashboardOptions options)
     {
-        _guard = new(options, LoginToken.Create(services, options, page: this));
+        _guard = new(options, services.GetService<IHostEnvironment>()?.IsDevelopment() == true);
+        if (_guard.IsClosed)
+            services.GetRequiredService<ILoggerFactory>().CreateLogger(DashboardLog.Category).DashboardClosed();
         _backend = new(() => new(services, options), LazyThreadSafetyMode.PublicationOnly);
     }
 
     public void Map(IEndpointRouteBuilder group)
     {
-        group.MapGet("/", Guarded(EmbeddedAssets.SendPageAsync, isFile: true)).WithMetadata(this);
+        group.MapGet("/", Guarded(EmbeddedAssets.SendPageAsync, isFile: true));
         group.MapGet("/assets/{asset}", Guarded(EmbeddedAssets.SendAssetAsync, isFile: true));
         group.MapGet("/api/{view}", Guarded(ReadAsync));
         group.MapPost("/api/check", Write(static (backend, change, token) => backend.Editor.CheckAsync(change, token)));

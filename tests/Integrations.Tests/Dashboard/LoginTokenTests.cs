@@ -10,21 +10,46 @@ public sealed class LoginTokenTests
     [Theory]
     [InlineData("Production")]
     [InlineData("Staging")]
-    public async Task Outside_Development_a_loopback_request_needs_the_token_from_the_log(string environment)
+    public async Task Outside_Development_a_dashboard_without_a_rule_for_viewers_is_closed_and_says_so(string environment)
     {
-        await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, environment: environment);
+        await using Site site = await Site.StartAsync(
+            static _ => { },
+            static app =>
+            {
+                app.MapCoordinationDashboard(configure: static options => options.WritePolicy = Site.Everyone);
+                app.MapGet("/", static () => "running");
+            },
+            environment: environment);
+
+        foreach (string path in (string[])["", "assets/app.js", Secret])
+        {
+            (HttpStatusCode status, string body) = await site.GetAsync(path, $"X-Coordination-Token: {Site.Token}");
+            Assert.Equal(HttpStatusCode.Forbidden, status);
+            Assert.Contains("ReadPolicy", body, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await site.PostAsync("save", new { path = "/new", text = "value" })).Status);
+        Assert.Equal((HttpStatusCode.OK, "running"), await site.GetAsync("/"));
+        Assert.Equal((await site.GetAsync("")).Body, Assert.Single(site.Log));
+    }
+
+    [Fact]
+    public async Task Only_the_exact_token_admits_a_reader_or_a_writer()
+    {
+        await using Site site = await Site.StartAsync(
+            static options => (options.LoginToken, options.WritePolicy) = (Site.Token, Site.Everyone), environment: "Production");
         await site.CreateAsync("/config/Db/Password", "hunter2");
         var znode = new { path = "/new", text = "value" };
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await site.GetAsync(Secret)).Status);
-        foreach (string wrong in (string[])["", "x", site.Token[..^1], site.Token + "0"])
+        foreach (string wrong in (string[])["", "x", Site.Token[..^1], Site.Token + "0"])
         {
             Assert.Equal(HttpStatusCode.Unauthorized, (await site.GetAsync(Secret, $"X-Coordination-Token: {wrong}")).Status);
             Assert.Equal(HttpStatusCode.Unauthorized, (await site.PostAsync("save", znode, $"X-Coordination-Token: {wrong}")).Status);
         }
 
         Assert.Null(await site.Client.ExistsAsync("/new"));
-        site.Http.DefaultRequestHeaders.Add("X-Coordination-Token", site.Token);
+        site.Http.DefaultRequestHeaders.Add("X-Coordination-Token", Site.Token);
         Assert.Equal("hunter2", (string?)(await site.ViewAsync(Secret["api/".Length..]))["value"]!["text"]);
         Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("save", znode, "X-Forwarded-For: 192.0.2.1")).Status);
     }
@@ -50,30 +75,11 @@ public sealed class LoginTokenTests
     [Fact]
     public async Task A_configured_token_is_always_required_and_never_logged()
     {
-        const string Token = "0123456789+/abc=";
-        await using Site site = await Site.StartAsync(static options => (options.LoginToken, options.TrustLoopback, options.ReadPolicy) = (Token, true, Site.Everyone));
+        await using Site site = await Site.StartAsync(
+            static options => (options.LoginToken, options.TrustLoopback, options.ReadPolicy) = (Site.Token, true, Site.Everyone));
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await site.GetAsync(Secret)).Status);
-        Assert.Equal(HttpStatusCode.OK, (await site.GetAsync(Secret, $"X-Coordination-Token: {Token}")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await site.GetAsync(Secret, $"X-Coordination-Token: {Site.Token}")).Status);
         Assert.Empty(site.Log);
-    }
-
-    [Fact]
-    public async Task Each_dashboard_logs_its_own_address_and_token()
-    {
-        await using Site site = await Site.StartAsync(
-            map: static app =>
-            {
-                app.MapCoordinationDashboard("/");
-                app.MapGroup("/ops").MapCoordinationDashboard("my zk/");
-            },
-            environment: "Production");
-
-        Uri[] links = [.. site.Log.Select(static line => new Uri(line.Split(' ')[^1])).OrderBy(static link => link.AbsolutePath.Length)];
-
-        Assert.Equal([$"{site.App.Urls.Single()}/", $"{site.App.Urls.Single()}/ops/my%20zk/"], links.Select(static link => link.GetLeftPart(UriPartial.Query)));
-        string header = $"X-Coordination-Token: {links[0].Fragment["#token=".Length..]}";
-        Assert.Equal(HttpStatusCode.OK, (await site.GetAsync("/api/znode", header)).Status);
-        Assert.Equal(HttpStatusCode.Unauthorized, (await site.GetAsync("/ops/my%20zk/api/znode", header)).Status);
     }
 }

@@ -22,6 +22,8 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>The name of a policy that every request satisfies.</summary>
     public const string Everyone = "everyone";
 
+    public const string Token = "0123456789+/abc=";
+
     private readonly EmbeddedServer? _server;
 
     private Site(WebApplication app, EmbeddedServer? server, string connectionString)
@@ -40,8 +42,6 @@ internal sealed class Site : IAsyncDisposable
     public HttpClient Http { get; }
 
     public IEnumerable<string> Log => App.Services.GetFakeLogCollector().GetSnapshot().Select(static record => record.Message);
-
-    public string Token => Assert.Single(Log, static line => line.Contains("#token=", StringComparison.Ordinal)).Split("#token=")[1];
 
     public static Task<Site> WritableAsync(Action<CoordinationDashboardOptions>? configure = null) => StartAsync(options =>
     {

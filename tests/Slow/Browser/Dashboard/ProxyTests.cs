@@ -15,7 +15,8 @@ public sealed class ProxyTests(Chromium chromium)
     public async Task The_dashboard_requires_the_login_token_behind_a_minimal_nginx_proxy()
     {
         Peers.Require(Peer.Nginx);
-        await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, environment: "Production");
+        await using Site site = await Site.StartAsync(
+            static options => (options.LoginToken, options.WritePolicy) = (Site.Token, Site.Everyone), environment: "Production");
         await site.CreateAsync("/config/Db/Password", "hunter2");
         using var directory = new TempDirectory();
         int port = LoopbackPort.Free();
@@ -45,13 +46,13 @@ public sealed class ProxyTests(Chromium chromium)
         await token.PressAsync("Enter");
         await window.ShowsAsync("not valid");
         await ShopTourTests.SaveAsync(window.Page, "login", ColorScheme.Light);
-        await token.FillAsync($" {site.Token} ");
+        await token.FillAsync($" {Site.Token} ");
         await token.PressAsync("Enter");
         await window.ShowsAsync("hunter2");
 
-        await using DashboardWindow linked = await DashboardWindow.OpenAsync(chromium, $"{address}#token={site.Token}");
+        await using DashboardWindow linked = await DashboardWindow.OpenAsync(chromium, $"{address}#token={Site.Token}");
         await linked.ShowsAsync("No problems found");
-        Assert.DoesNotContain(site.Token, linked.Page.Url, StringComparison.Ordinal);
+        Assert.DoesNotContain(Site.Token, linked.Page.Url, StringComparison.Ordinal);
         await linked.Page.ReloadAsync();
         await linked.GoAsync("configuration");
         await linked.ShowsAsync("Db:Password");
@@ -64,6 +65,6 @@ public sealed class ProxyTests(Chromium chromium)
         await linked.Button("Review changes").ClickAsync();
         await linked.Button("Save").ClickAsync();
         await linked.ShowsAsync("Saved", "#toast");
-        Assert.DoesNotContain(site.Token, await File.ReadAllTextAsync(directory.Combine("access.log")), StringComparison.Ordinal);
+        Assert.DoesNotContain(Site.Token, await File.ReadAllTextAsync(directory.Combine("access.log")), StringComparison.Ordinal);
     }
 }
