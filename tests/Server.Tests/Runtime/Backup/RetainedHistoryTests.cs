@@ -86,16 +86,39 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Restoring_possibly_uncommitted_transactions_requires_an_explicit_zxid()
+    public void Restore_includes_the_transactions_that_a_member_has_not_recorded_as_committed()
     {
         using TestHistory history = new TestHistory().Write(10);
         new CommitRecordFile(history.Disk, history.Options).Replace(CommitRecord.None with { Committed = new Zxid(7) });
 
         PastState newest = history.Load();
-        Assert.Equal(7, TestHistory.CountOf(newest.State));
-        Assert.Contains("restore to 0xa", Assert.Single(newest.Notes), StringComparison.Ordinal);
-        Assert.Equal(7, history.CountAfter(9));
-        Assert.Equal(10, history.CountAt(10));
+        Assert.Equal(10, TestHistory.CountOf(newest.State));
+        Assert.Empty(newest.Notes);
+        Assert.Equal(9, history.CountAfter(9));
+        Assert.Equal(7, history.CountAt(7));
+    }
+
+    [Fact]
+    public void Restoring_the_whole_log_is_refused_if_it_is_damaged_after_the_recorded_commit()
+    {
+        using TestHistory history = new TestHistory().Write(50);
+        new CommitRecordFile(history.Disk, history.Options).Replace(CommitRecord.None with { Committed = new Zxid(3) });
+        history.Damage(history.LogPath(1), 2000);
+
+        AssertRefused(() => TestHistory.CountOf(history.Load().State), "Choose a point up to that one");
+        Assert.Equal(3, history.CountAt(3));
+    }
+
+    [Fact]
+    public void Restoring_the_whole_log_ends_before_a_transaction_that_a_crash_left_incomplete()
+    {
+        using TestHistory history = new TestHistory().Write(10);
+        new CommitRecordFile(history.Disk, history.Options).Replace(CommitRecord.None with { Committed = new Zxid(7) });
+        byte[] log = history.Disk.Get(history.LogPath(1));
+        log.AsSpan(log.AsSpan().LastIndexOfAnyExcept((byte)0) - 20).Clear();
+        history.Disk.Put(history.LogPath(1), log);
+
+        Assert.Equal(9, TestHistory.CountOf(history.Load().State));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Backup;
 
-/// <summary>A point in a history, given as a zxid or as a time. With neither, it is the newest committed state.</summary>
+/// <summary>A point in a history, given as a zxid or as a time. With neither, it is the end of the log.</summary>
 internal readonly record struct RestorePoint(Zxid? Zxid = null, DateTimeOffset? Time = null)
 {
     /// <summary>Formats a time in a form that is accepted as a restore point.</summary>

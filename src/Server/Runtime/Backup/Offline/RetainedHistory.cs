@@ -84,30 +84,24 @@ internal sealed class RetainedHistory
         Zxid target = point switch
         {
             { Zxid: { } zxid } => zxid,
-            { Time: { } time } => LastAt(time) is var last && last <= _committed ? last : LastCommitted(),
-            _ => LastCommitted(),
+            { Time: { } time } => LastAt(time),
+            _ => LastLogged(),
         };
         PastState past = Rebuild(target) ?? throw Outside(point);
-        if (target > _committed)
+        if (point != default && target > _committed)
             _notes.Add($"This member has not recorded the transactions after {_committed} as committed. The ensemble may have discarded them.");
         return past with { Notes = _notes };
     }
 
-    private Zxid LastCommitted()
+    /// <summary>The end of the log. The commit record is written later, so acknowledged transactions can follow the one that it names.</summary>
+    private Zxid LastLogged()
     {
-        Zxid last = _log.FindAtOrBefore(_committed)?.Zxid is { } logged && logged > _snapshots[0].Last ? logged : _snapshots[0].Last;
+        Zxid last = _log.FindAtOrBefore(Everything)?.Zxid is { } logged && logged > _snapshots[0].Last ? logged : _snapshots[0].Last;
         if (_committed != Everything && last < _committed)
         {
             throw Invalid(
                 $"The log in '{_storage.LogFiles}' ends at {last}, but this member had committed the transactions up to {_committed}. Check "
                 + $"the log directory, use the data directory of another member, or restore to {last} and accept the loss.");
-        }
-
-        if (_committed != Everything && FindTolerantly(() => _log.FindAtOrBefore(Everything)) is { } end && end.Zxid > last)
-        {
-            _notes.Add(
-                $"The transactions after {last} are left out, because this member has not recorded them as committed. To include them, "
-                + $"restore to {end.Zxid}.");
         }
 
         return last;
