@@ -11,7 +11,7 @@ namespace Coordination.Cli.Applications;
 /// <param name="keepingAccess">The identities of existing clients that keep their access to <c>/</c>.</param>
 internal sealed class SharedZnodes(Administration admin, IReadOnlyList<string> keepingAccess)
 {
-    /// <summary>All permissions except changing the ACL. All five on <c>/</c> could also admit their holder to the AdminServer.</summary>
+    /// <summary>All permissions except changing the ACL.</summary>
     public const Permissions ReadAndWrite = Permissions.All & ~Permissions.Admin;
 
     public static readonly ZnodePath SystemPath = new("/zookeeper");

@@ -76,7 +76,7 @@ internal sealed class DoctorCommand : CliCommand
         [
             .. await ReachabilityCheck.ExplainAsync(status, EnsembleFindings.Of(status, DateTimeOffset.UtcNow), cancellationToken),
             .. SecurityChecks.OwnCertificates(options.Tls, DateTimeOffset.UtcNow), .. SecurityChecks.Encryption(status, options.Tls),
-            .. SecurityChecks.AdminUsers(status), .. SettingChecks.Run(status),
+            .. SettingChecks.Run(status),
         ];
         if (await SplitCheck.ExamineAsync(call, client, status, cancellationToken) is { } split)
             findings.Insert(0, split);

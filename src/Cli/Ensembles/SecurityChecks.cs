@@ -47,13 +47,6 @@ internal static class SecurityChecks
         }
     }
 
-    public static IEnumerable<Finding> AdminUsers(EnsembleStatus status) =>
-        from server in status.Servers
-        where ServerChecks.Metric(server, "admin_users") == 0
-        select new Finding(Severity.Error, "admin-users",
-            $"Any client that can change the ACL of / can grant itself snapshot, restore and transfer on {server.Address}.",
-            "Set coordination.adminUsers, for example to super, and restart the server.");
-
     public static async Task<Finding[]> RootAclAsync(
         ICoordinationClient client, CoordinationOptions options, EnsembleStatus status, CancellationToken cancellationToken)
     {

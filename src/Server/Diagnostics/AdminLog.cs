@@ -3,12 +3,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages of the HTTP ports: events 762 and 880 to 899. Messages that any caller can trigger are rate-limited.</summary>
+/// <summary>Messages of the HTTP ports: events 880 to 899. Messages that any caller can trigger are rate-limited.</summary>
 internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
 {
     public void AdminServerStarted(string scheme, IPEndPoint endpoint) => LogAdminServerStarted(logger, scheme, endpoint);
-
-    public void UsersNotSet() => LogAdminUsersNotSet(logger);
 
     public void PrometheusStarted(IPEndPoint endpoint) => LogPrometheusStarted(logger, endpoint);
 
@@ -32,11 +30,6 @@ internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
             LogHttpRequestFailed(logger, exception);
     }
 
-    [LoggerMessage(762, LogLevel.Warning,
-        "coordination.adminUsers is not set, so any client that can change the ACL of / can let itself download a snapshot, restore "
-        + "one or transfer leadership through the AdminServer. Set coordination.adminUsers=super. See docs/server/admin-server.md")]
-    private static partial void LogAdminUsersNotSet(ILogger logger);
-
     public void UntrustedClosed(string subject, string address)
     {
         string quoted = RuntimeLog.Quote(subject);
@@ -53,8 +46,8 @@ internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
     private static partial void LogCommandAuthorized(ILogger logger, string command, IPAddress remote);
 
     [LoggerMessage(883, LogLevel.Warning,
-        "Denied the AdminServer command {Command} from {Remote}: {Reason}. It requires an identity in coordination.adminUsers or, "
-        + "without that setting, the superuser or a digest or x509 identity with all permissions on /")]
+        "Denied the AdminServer command {Command} from {Remote}: {Reason}. To admit an identity, list it in coordination.adminUsers, "
+        + "whose default is super")]
     private static partial void LogCommandDenied(ILogger logger, string command, IPAddress remote, string reason);
 
     [LoggerMessage(884, LogLevel.Warning, "The HTTPS handshake with {Remote} failed: {Reason}")]

@@ -61,9 +61,9 @@ internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILog
 
     /// <summary>
     /// Whether <c>diag</c> omits a warning. Warnings about clients can reveal session ids and znode paths, and <c>diag</c> needs no
-    /// authentication. Event 203 has only an address. Events 402, 503 and 762 only repeat settings that <c>diag</c> reports anyway.
+    /// authentication. Event 203 has only an address. Events 402 and 503 only repeat settings that <c>diag</c> reports anyway.
     /// </summary>
-    private static bool IsSkipped(int warning) => warning is (>= 200 and < 400 and not 203) or 600 or 830 or 883 or 884 or 402 or 503 or 762;
+    private static bool IsSkipped(int warning) => warning is (>= 200 and < 400 and not 203) or 600 or 830 or 883 or 884 or 402 or 503;
 
     private void Keep(LogLevel level, int id, string message)
     {

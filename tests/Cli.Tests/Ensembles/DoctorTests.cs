@@ -44,20 +44,6 @@ public sealed class DoctorTests
         Assert.Contains("Raise --max-znodes", limited.Output, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Doctor_reports_an_error_if_the_AdminServer_is_enabled_with_an_empty_list_of_admin_users(bool isNamed)
-    {
-        await using TestTool tool = await TestTool.StartAsync(
-            new() { Configure = options => (options.Admin.Port, options.Admin.Users) = (0, isNamed ? ["super"] : []) });
-
-        JsonElement findings = (await tool.RunAsync("doctor", "--json")).Json.GetProperty("findings");
-
-        Assert.Equal(isNamed ? 0 : 1, findings.EnumerateArray().Count(static finding =>
-            (finding.GetProperty("check").GetString(), finding.GetProperty("severity").GetString()) == ("admin-users", "error")));
-    }
-
     [Fact]
     public async Task Doctor_shows_a_server_warning_for_five_minutes_after_it_was_logged()
     {

@@ -5,21 +5,17 @@ using Coordination.Protocol;
 using Coordination.Server.Diagnostics;
 using Coordination.Server.Network;
 using Coordination.Server.Operations;
-using Coordination.Server.Tree;
 using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Authorizes commands that change the server or return the tree. It admits the identities in <c>coordination.adminUsers</c>. Without that
-/// setting, it admits the superuser, or a digest or x509 identity to which the ACL of <c>/</c> grants all permissions. Unlike in Apache,
-/// <c>world</c> and <c>ip</c> entries and <c>skipACL</c> do not count, because they would admit an unauthenticated caller.
+/// Authorizes commands that change the server or return the tree. It admits the identities in <c>coordination.adminUsers</c>. Unlike in
+/// Apache, the ACL of <c>/</c> does not count, because by default any client can add itself to it.
 /// </summary>
 internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
 {
     private const string DigestScheme = "digest";
-
-    private static readonly Permissions[] Required = [Permissions.Read, Permissions.Write, Permissions.Create, Permissions.Delete, Permissions.Admin];
 
     private readonly AccessRules _rules = new()
     {
@@ -29,7 +25,7 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
         SuperSubject = server.Options.Security.SuperSubject,
     };
 
-    /// <summary>Returns null if the caller may run the command. Runs on the event loop, because it reads the tree.</summary>
+    /// <summary>Returns null if the caller may run the command.</summary>
     public Denial? Check(Credentials credentials, string command)
     {
         // The messages match Apache's. Never quote the Authorization header in a message or log, because it can contain a password.
@@ -56,22 +52,8 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
             && AccessControl.Authenticate(scheme, parts.Length > 1 ? Encoding.UTF8.GetBytes(parts[1]) : null, identities) ? identities : null;
     }
 
-    private bool IsAuthorized(Identities identities)
-    {
-        if (server.Options.Admin.Users is [_, ..] users)
-        {
-            return users.Any(user =>
-                user.Split(':', 2) is [var scheme, var id] ? identities.Contains(new Identity(scheme, id)) : identities.BypassesAcls);
-        }
-
-        DataTree tree = server.State.Tree;
-        Acl[] named = Array.FindAll(
-            tree.Acls.Get(tree.Find("/")!.Value.AclId), static entry => entry.Scheme is DigestScheme or AccessControl.X509Scheme);
-
-        // Require at least one entry, because AccessControl treats an empty ACL as allowing everything.
-        return identities.BypassesAcls
-            || (named.Length > 0 && Array.TrueForAll(Required, permission => AccessControl.Allows(named, permission, identities)));
-    }
+    private bool IsAuthorized(Identities identities) => server.Options.Admin.EffectiveUsers.Any(user =>
+        user.Split(':', 2) is [var scheme, var id] ? identities.Contains(new Identity(scheme, id)) : identities.BypassesAcls);
 }
 
 internal sealed record Denial(int Status, string Message);

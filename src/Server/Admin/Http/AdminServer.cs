@@ -93,7 +93,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             if (command.NeedsQuorum && !status.IsServing)
                 await JsonReply.SendErrorAsync(context, 200, command.Name, "This ZooKeeper instance is not currently serving requests");
-            else if (NeedsAuthorization(context, command) && await OnLoopAsync(context, Authorization(context, command)) is { } denial)
+            else if (NeedsAuthorization(context, command) && authorizer.Check(Credentials.Of(context), command.Name) is { } denial)
                 await JsonReply.SendErrorAsync(context, denial.Status, command.Name, denial.Message);
             else
                 await ExecuteAsync(context, command, status);
@@ -109,16 +109,6 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     private bool NeedsAuthorization(HttpContext context, AdminCommand command) =>
         command.IsProtected || (command.ListsPaths && server.Options.Security.InheritAcls) || Credentials.HasBackupCertificate(context);
-
-    /// <summary>
-    /// Returns a delegate that authorizes the caller on the event loop. It uses a copy of the credentials, because the HTTP request may
-    /// have ended by the time the delegate runs.
-    /// </summary>
-    private Func<ClientTraffic, Denial?> Authorization(HttpContext context, AdminCommand command)
-    {
-        Credentials credentials = Credentials.Of(context);
-        return _ => authorizer.Check(credentials, command.Name);
-    }
 
     private async Task ExecuteAsync(HttpContext context, AdminCommand command, ServerStatus status)
     {

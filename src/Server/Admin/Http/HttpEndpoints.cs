@@ -31,8 +31,6 @@ internal sealed class HttpEndpoints
                 server.Options.QuorumTls.ForHttps(admin.HandshakeCertificates).WithSuperUserOf(server.Options.Security), log, time);
         if (admin.IsOn)
         {
-            if (admin.Users.Count == 0)
-                _log.UsersNotSet();
             _admin = new AdminServer(server, loop, status, new AdminAuthorizer(server, _log), new BackupCommands(backups, admin));
             HttpsConnections? https = _certificates is null
                 ? null

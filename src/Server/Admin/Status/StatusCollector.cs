@@ -32,7 +32,7 @@ internal static class StatusCollector
         if (server.HoldRemaining is { } hold)
             metrics.Gauge("restore_hold_remaining_ms", (long)hold.TotalMilliseconds);
         if (server.Options.Admin.IsOn)
-            metrics.Gauge("admin_users", server.Options.Admin.Users.Count);
+            metrics.Gauge("admin_users", server.Options.Admin.EffectiveUsers.Count);
         metrics.Gauge("inherit_acls", server.State.Access.InheritsAcls ? 1 : 0);
         if (!server.State.Access.IgnoresRevocations)
             metrics.Gauge("revoked_certificates", traffic.Revocations.Count);

@@ -53,7 +53,7 @@ public sealed class AdminServerOptions
     /// The users that can run the commands that need authorization (<c>coordination.adminUsers</c>). Each entry is <c>super</c> for the
     /// superuser, <c>digest:user:hash</c> or <c>x509:subject</c>.
     /// </summary>
-    /// <value>An empty list admits the superuser and every identity that has all permissions on <c>/</c>. Default: empty.</value>
+    /// <value>An empty list admits only the superuser. Default: empty.</value>
     public IReadOnlyList<string> Users { get; set; } = [];
 
     /// <summary>Whether an authorized caller can take and download a snapshot (<c>admin.snapshot.enabled</c>).</summary>
@@ -71,6 +71,9 @@ public sealed class AdminServerOptions
     internal bool IsOn => Enabled ?? Port is not null;
 
     internal int EffectivePort => Port ?? 8080;
+
+    /// <summary>The default is not in <see cref="Users"/>, because the configuration binder would add to it instead of replacing it.</summary>
+    internal IReadOnlyList<string> EffectiveUsers => Users is [] ? ["super"] : Users;
 
     internal bool UsesTls => IsOn && (ForceHttps || PortUnification);
 

@@ -35,7 +35,7 @@ internal static class AdminSettings
             (o, v) => o.Admin.Users = v?.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [],
             "Who may run the [protected commands](../server/admin-server.md#authorization): `super`, `digest:user:hash` or `x509:subject`, separated "
             + "by semicolons.")
-            with { Default = "the superuser, and identities with all permissions on `/`" },
+            with { Default = "`super`" },
         Setting.Switch("admin.snapshot.enabled", o => o.Admin.AllowSnapshot, (o, v) => o.Admin.AllowSnapshot = v,
             "Whether an authorized caller can run the `snapshot` command."),
         Setting.Switch("admin.restore.enabled", o => o.Admin.AllowRestore, (o, v) => o.Admin.AllowRestore = v,

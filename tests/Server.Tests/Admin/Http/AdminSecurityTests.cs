@@ -56,28 +56,29 @@ public sealed class AdminSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Admin_user_needs_an_explicit_root_ACL_entry_with_all_permissions()
+    public async Task By_default_only_the_superuser_is_admitted_whatever_the_root_ACL_says()
     {
         await using TestServer server = await TestServer.StartAsync(Options());
-        await SetRootAclAsync(server,
-            new Acl(Permissions.All, "digest", DigestIdentity.Create("ops", "pw")),
-            new Acl(Permissions.All & ~Permissions.Admin, "digest", DigestIdentity.Create("app", "pw")),
-            new Acl(Permissions.All, "ip", "127.0.0.1"),
-            new Acl(Permissions.All, "world", "anyone"));
+        await SetRootAclAsync(server, [.. Acl.Open, new Acl(Permissions.All, "digest", DigestIdentity.Create("app", "pw"))]);
 
-        Assert.Equal(HttpStatusCode.Forbidden, (await server.Host.GetAsync(Reset, "digest app:pw")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await server.Host.GetAsync(Reset, "digest ops:wrong")).Status);
+        foreach (AdminCommand command in AdminCommands.All.Where(static command => command.IsProtected))
+        {
+            HttpReply reply = await HttpProbe.SendAsync(
+                new HttpMethod(command.Method), $"http://{server.Host.Http!.AdminEndpoint}/commands/{command.Name}", "digest app:pw");
+            Assert.Equal((command.Name, HttpStatusCode.Forbidden), (command.Name, reply.Status));
+        }
+
+        Assert.Equal("1", (await server.Host.MntrAsync())["zk_admin_users"]);
         Assert.NotEqual("0", (await server.Host.MntrAsync())["zk_packets_received"]);
-        Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync(Reset, "Digest  ops:pw")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync(Reset, "Digest  super:open sesame")).Status);
         Assert.Equal("0", (await server.Host.MntrAsync())["zk_packets_received"]);
-        Assert.Contains(server.Log, static line => line.StartsWith("762 ", StringComparison.Ordinal));
+        Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync("/commands/snapshot?streaming=false", Super)).Status);
     }
 
     [Theory]
     [InlineData(true, HttpStatusCode.OK)]
     [InlineData(false, HttpStatusCode.Forbidden)]
-    public async Task Configured_admin_users_replace_the_root_ACL_as_the_source_of_admin_authorization(
-        bool namesSuper, HttpStatusCode super)
+    public async Task Configured_admin_users_replace_the_default(bool namesSuper, HttpStatusCode super)
     {
         CoordinationServerOptions options = Options();
         options.Security.SkipAccessLists = true;
@@ -90,7 +91,6 @@ public sealed class AdminSecurityTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await server.Host.GetAsync(Reset, "digest ops:pw")).Status);
         Assert.Equal(super, (await server.Host.GetAsync(Reset, Super)).Status);
         Assert.DoesNotContain(DigestIdentity.Create("ops", "pw"), (await server.Host.GetAsync("/commands/sysp")).Text, StringComparison.Ordinal);
-        Assert.DoesNotContain(server.Log, static line => line.StartsWith("762 ", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -136,8 +136,9 @@ public sealed class AdminSecurityTests : IDisposable
         (options.Admin.ForceHttps, options.Admin.RequireClientCertificate) = (true, true);
         (options.Tls.Port, options.Tls.Certificate, options.Tls.ClientCertificates) = (0, options.QuorumTls.Certificate, ClientCertificates.None);
         options.Admin.Users = isNamed ? ["x509:CN=ops"] : [];
+        options.Security.SuperSubject = isNamed ? null : "CN=ops";
         await using TestServer server = await TestServer.StartAsync(options);
-        await SetRootAclAsync(server, new Acl(Permissions.All, "x509", isNamed ? "CN=app" : "CN=ops"));
+        await SetRootAclAsync(server, new Acl(Permissions.All, "x509", "CN=app"));
 
         await Assert.ThrowsAsync<HttpRequestException>(() => GetSecurelyAsync(server, authority, null, "/commands/ruok"));
         await Assert.ThrowsAsync<HttpRequestException>(() => GetSecurelyAsync(server, authority, other.Issue("CN=ops"), "/commands/ruok"));

@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Security;
 public sealed class AdminUsersTests
 {
     [Fact]
-    public async Task The_root_ACL_grants_AdminServer_access_only_if_adminUsers_is_not_set()
+    public async Task The_root_ACL_grants_no_AdminServer_access_with_or_without_adminUsers()
     {
         await using IsolationRun run = new();
         int[] ports = LoopbackPort.Free(2);
@@ -38,9 +38,9 @@ public sealed class AdminUsersTests
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(HttpMethod.Post, 1, "transfer_leadership", "app"));
         Assert.Equal(HttpStatusCode.OK, await SendAsync(HttpMethod.Get, 1, "snapshot", "ops"));
         Assert.Equal(HttpStatusCode.OK, await SendAsync(HttpMethod.Get, 1, "stat_reset", "super"));
-        Assert.Equal(HttpStatusCode.OK, await SendAsync(HttpMethod.Get, 2, "snapshot", "app"));
-        await run.WarningAsync(762, run[2]);
-        Assert.False(IsolationRun.HasLogged(run[1], 762));
+        Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(HttpMethod.Get, 2, "snapshot", "app"));
+        Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(HttpMethod.Post, 2, "restore", "app"));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync(HttpMethod.Get, 2, "snapshot", "super"));
 
         async Task<HttpStatusCode> SendAsync(HttpMethod method, int member, string command, string user) =>
             (await HttpProbe.SendAsync(method, $"http://127.0.0.1:{ports[member - 1]}/commands/{command}", $"digest {user}:pw")).Status;
