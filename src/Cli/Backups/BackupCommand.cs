@@ -45,6 +45,7 @@ internal sealed class BackupCommand : CliCommand
         try
         {
             Uri server = await DownloadFromAnyAsync(call, http, servers, temporary, cancellationToken);
+            call.Connection.RecordServing(server);
             using (IDiskFile written = PhysicalDisk.Instance.Open(temporary, DiskOpenMode.ReadWrite))
                 written.Sync();
             BackupSummary backup = await Blocking.RunAsync(call, "Verifying", () => BackupSummary.Read(temporary), cancellationToken);

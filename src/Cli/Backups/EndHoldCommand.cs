@@ -29,6 +29,7 @@ internal sealed class EndHoldCommand : CliCommand
             try
             {
                 bool ended = await SendAsync(call, http, server, cancellationToken);
+                call.Connection.RecordServing(server);
                 call.Output.Result(new { Ended = ended }, ended ? "The hold has ended. The servers accept new sessions." : "There is no hold.");
                 return ExitCodes.Success;
             }

@@ -10,11 +10,13 @@ namespace Coordination.Cli.Certificates;
 /// <summary>The options that locate an <see cref="EnsembleFolder"/>.</summary>
 internal sealed class FolderOptions
 {
+    public const string DirectoryName = "--directory";
+
     public Option<string> Authority { get; } =
         new("--authority") { Description = "The folder 'authority' from 'init', if you moved it.", HelpName = "directory" };
 
     public Option<string> Directory { get; } =
-        new("--directory") { Description = "The folder that 'init' wrote. The default is the folder of your certificate.", HelpName = "directory" };
+        new(DirectoryName) { Description = "The folder that 'init' wrote. The default is the folder of your certificate.", HelpName = "directory" };
 
     public IEnumerable<Option> All => [Directory, Authority];
 
@@ -71,6 +73,9 @@ internal sealed class EnsembleFolder(ConnectionContext settings, string director
 
     /// <summary>The file with the root that issues the certificates of the members and the administrator.</summary>
     public string RootFile => Path.Combine(directory, "ca.pem");
+
+    /// <summary>Whether the connection and the folder both have roots, so that <see cref="RequireSameEnsemble()"/> can compare them.</summary>
+    public bool VerifiesServers => Servers is { Tls: true, TlsCa: not null } && File.Exists(RootFile);
 
     public string Location => directory;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Coordination.Cli.Applications;
+using Coordination.Cli.Ensembles;
 using Coordination.Client;
 
 namespace Coordination.Cli;
@@ -71,6 +72,10 @@ internal static class Tool
         catch (ZnodeNotFoundException e) when (e.Path is { } path)
         {
             throw new CliException(ExitCodes.NotFound, await MissingPath.AddOwnersAsync(call, e.Message, path, cancellationToken), e);
+        }
+        finally
+        {
+            FirstStart.Confirm(call);
         }
 
         if (code == ExitCodes.CannotConnect && await call.Connection.FindTlsMistakeAsync(cancellationToken) is { } mistake)

@@ -32,7 +32,7 @@ internal sealed class DoctorCommand : CliCommand
     }
 
     public override string Remarks =>
-        "The command changes nothing, and checks every application that you may read. "
+        "The command changes nothing on the servers, and checks every application that you may read. "
         + "The exit code is 27 after an error, and 20 if no server answers.";
 
     public static object ToJson(Finding finding) => new { finding.Severity, finding.Check, finding.Message, finding.Advice, finding.Paths };
@@ -72,6 +72,7 @@ internal sealed class DoctorCommand : CliCommand
         using ProgressLine progress = call.Output.Progress("Checking");
         EnsembleStatus status = await client.GetEnsembleStatusAsync(
             new() { Timeout = options.ConnectTimeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
+        call.Connection.RecordServing(status);
         List<Finding> findings =
         [
             .. await ReachabilityCheck.ExplainAsync(status, EnsembleFindings.Of(status, DateTimeOffset.UtcNow), cancellationToken),

@@ -38,7 +38,7 @@ internal sealed class FolderLists
     public static FolderLists? Find(EnsembleFolder ensemble, QuorumConfiguration list)
     {
         // EnsembleFolder has compared the roots of the folder and of the connection, if both have one.
-        if (ensemble.Servers is not { Tls: true, TlsCa: not null } || !File.Exists(ensemble.RootFile))
+        if (!ensemble.VerifiesServers)
             return null;
 
         // A test system can have the same roots, but it runs on other hosts.
@@ -74,14 +74,11 @@ internal sealed class FolderLists
         foreach ((long id, MemberFolder folder) in _folders.Where(static entry => !entry.Folder.IsInUse))
         {
             QuorumConfiguration wanted = ListFor(id, folder);
-            string initialize = folder.PathOf("data/initialize");
-            bool canInitialize = File.Exists(initialize);
             bool isOutdated = !folder.Lists(wanted);
-            if (canInitialize)
-                File.Delete(initialize);
+            bool couldInitialize = folder.DeleteInitializeFile();
             if (isOutdated)
                 PrivateFile.Replace(folder.PathOf("zoo.cfg"), folder.Rewrite(id, wanted, static (_, value) => value));
-            if (canInitialize || isOutdated)
+            if (couldInitialize || isOutdated)
                 updated.Add(folder);
         }
 

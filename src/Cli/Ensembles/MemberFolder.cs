@@ -11,6 +11,7 @@ internal sealed class MemberFolder
 {
     public const string TlsPortKey = "secureClientPort";
     public const string AdminPortKey = "admin.serverPort";
+    public const string InitializeFile = "data/initialize";
 
     private const string HeadingEnd = ". The server rewrites this file when the members change.";
     private const string CertificateSuffix = "/member.pem";
@@ -72,6 +73,10 @@ internal sealed class MemberFolder
     public static MemberFolder? Find(string ensemble, string name) =>
         Path.Combine(ensemble, name) is var directory && File.Exists(Path.Combine(directory, "zoo.cfg")) ? new(directory) : null;
 
+    public static bool IsCertificateFor(string file, string host) =>
+        CertificateFile.TryDescribe(file) is not null
+        && CertificateFile.HostsOf(CertificateFile.Read(file)).Contains(host, StringComparer.OrdinalIgnoreCase);
+
     public string PathOf(string file) => Path.Combine(_directory, file);
 
     public string? Setting(string key) => _entries.Where(entry => entry.Key == key).Select(ValueOf).LastOrDefault();
@@ -84,9 +89,16 @@ internal sealed class MemberFolder
 
     public bool Lists(QuorumConfiguration members) => Members?.HasSameMembers(members) == true;
 
-    public bool HasCertificateFor(string host) =>
-        CertificateFile.TryDescribe(PathOf("member.pem")) is not null
-        && CertificateFile.HostsOf(CertificateFile.Read(PathOf("member.pem"))).Contains(host, StringComparer.OrdinalIgnoreCase);
+    public bool HasCertificateFor(string host) => IsCertificateFor(PathOf("member.pem"), host);
+
+    /// <summary>Deletes the file that allows a start without data, and returns whether it existed.</summary>
+    public bool DeleteInitializeFile()
+    {
+        bool exists = File.Exists(PathOf(InitializeFile));
+        if (exists)
+            File.Delete(PathOf(InitializeFile));
+        return exists;
+    }
 
     /// <summary>Returns the text of <c>zoo.cfg</c> for a member and a member list. Comments and unchanged lines stay as they are.</summary>
     /// <param name="translate">Returns the new value for a key and its value, or null to leave the setting out.</param>

@@ -25,6 +25,7 @@ internal sealed class StatusCommand()
         {
             status = await client.GetEnsembleStatusAsync(
                 new() { Timeout = options.ConnectTimeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
+            call.Connection.RecordServing(status);
             findings = [.. EnsembleFindings.Of(status, DateTimeOffset.UtcNow).Where(static finding => finding.NeedsAttention)];
             status = ServerReport.WithCauses(status);
             split = await SplitCheck.RunAsync(call, client, status, cancellationToken);

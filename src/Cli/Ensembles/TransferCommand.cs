@@ -44,6 +44,7 @@ internal sealed partial class TransferCommand : CliCommand
         if (answer is not { Status: HttpStatusCode.OK, Reply: { Error: null, LeaderId: { } leader } reply })
             throw Failure(answer);
 
+        call.Connection.RecordServing(answer.Url);
         call.Output.Result(
             new { Leader = leader, PreviousLeader = reply.PreviousLeaderId },
             leader == reply.PreviousLeaderId

@@ -16,6 +16,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     private ConnectionContext? _withSecrets;
     private CoordinationClient? _client;
     private Connection? _withoutChroot;
+    private Connection? _origin;
 
     /// <summary>The settings that were given on the command line, before the environment and the saved context are merged in.</summary>
     public ConnectionRequest Request => request;
@@ -25,6 +26,9 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
     /// <summary>The name or path of the context that <see cref="GetSettingsAsync"/> has read, or null.</summary>
     public string? ContextName { get; private set; }
+
+    /// <summary>The ensemble that was seen to serve through this connection or one from <see cref="With"/>, or null.</summary>
+    public ServingEnsemble? Serving { get; private set; }
 
     /// <summary>Returns the combined settings. It reads secrets and connects only to look up the root of <see cref="Application"/>.</summary>
     public async Task<ConnectionContext> GetSettingsAsync(CancellationToken cancellationToken)
@@ -46,7 +50,15 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     }
 
     /// <summary>Creates a connection that uses only these settings. The caller disposes it.</summary>
-    public Connection With(ConnectionContext settings) => new(request, terminal, output) { _settings = settings, _withSecrets = settings };
+    public Connection With(ConnectionContext settings) =>
+        new(request, terminal, output) { _settings = settings, _withSecrets = settings, _origin = _origin ?? this };
+
+    /// <summary>Records the serving members of a status that was read with this connection's options.</summary>
+    public void RecordServing(EnsembleStatus status) =>
+        RecordServing([.. from server in status.Servers where IsServing(server.Role) select server.Address]);
+
+    /// <summary>Records that an AdminServer has run a command that needs a quorum. Only HTTPS shows whose server it is.</summary>
+    public void RecordServing(Uri adminServer) => RecordServing(adminServer.Scheme == Uri.UriSchemeHttps ? [adminServer.Authority] : []);
 
     /// <summary>Returns new client options with the servers, TLS and credentials. It may prompt for the password, once.</summary>
     public async Task<CoordinationOptions> CreateOptionsAsync(CancellationToken cancellationToken) =>
@@ -78,6 +90,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
                 try
                 {
                     await _client.ConnectAsync(stop.Token);
+                    RecordServing(_withSecrets!.Hosts.Split(','));
                     return _client;
                 }
                 catch (Exception e) when (e is ConnectionUnavailableException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
@@ -158,6 +171,14 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             await _client.DisposeAsync();
         if (_withoutChroot is not null)
             await _withoutChroot.DisposeAsync();
+    }
+
+    private static bool IsServing(ServerRole role) => role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer or ServerRole.Standalone;
+
+    private void RecordServing(string[] addresses)
+    {
+        if (addresses.Length > 0)
+            (_origin ?? this).Serving ??= new(_withSecrets!, addresses);
     }
 
     private async Task<ConnectionContext> MergeSettingsAsync(CancellationToken cancellationToken)

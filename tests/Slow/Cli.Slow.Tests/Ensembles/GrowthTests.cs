@@ -22,7 +22,7 @@ public sealed class GrowthTests
         hosts.ServerArguments = [];
         Use(hosts, isUpgraded ? ReleasedTool.PathOf(EarlierRelease) : ProductionEnsemble.CurrentTool);
         await hosts.InitAsync(members: 1);
-        await hosts.ShellAsync("cp -R ensemble/member-1 first-copy");
+        await hosts.ShellAsync("cp -R ensemble/member-1 first-copy; touch first-copy/data/initialize");
         await hosts.SucceedAsync("app add orders");
         ProductionApplication first = await hosts.StartApplicationAsync("orders");
         await using var requests = new LockRequests(first);
@@ -80,7 +80,7 @@ public sealed class GrowthTests
     {
         await using NamedHosts hosts = await NamedHosts.CreateAsync();
         await hosts.InitAsync(members: 1);
-        await hosts.ShellAsync("cp -R ensemble/member-1 first-copy");
+        await hosts.ShellAsync("cp -R ensemble/member-1 first-copy; touch first-copy/data/initialize");
         await hosts.SucceedAsync("app add orders");
         await GrowAsync(hosts);
         await hosts.SucceedAsync("create /kept");

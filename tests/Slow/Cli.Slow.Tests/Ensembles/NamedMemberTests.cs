@@ -114,7 +114,7 @@ public sealed class NamedMemberTests
         await hosts.KillAsync(1);
         await hosts.WaitForVotersAsync(2);
         await hosts.SucceedAsync("cert issue member-1 --host zk4.example --yes");
-        await hosts.ShellAsync("sed -i s/zk1.example/zk4.example/ ensemble/member-1/zoo.cfg; rm ensemble/member-1/data/initialize");
+        await hosts.ShellAsync("sed -i s/zk1.example/zk4.example/ ensemble/member-1/zoo.cfg");
 
         await hosts.SucceedAsync("members add 1=zk4.example:2888:3888 --replace");
 
