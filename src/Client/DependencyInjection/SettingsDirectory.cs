@@ -101,6 +101,9 @@ internal sealed class SettingsDirectory
 
         IConfigurationSection section = settings.GetSection(ConventionalOptions.Name);
         section[nameof(CoordinationOptions.ConnectionString)] = address;
+        if (section.AsEnumerable().FirstOrDefault(static pair => SettingsFile.IsUnreadable(pair.Value)).Key is { } unreadable)
+            throw new FormatException(OneLine($"The value of {unreadable} is not UTF-8. Save the file as UTF-8."));
+
         foreach (string key in FileKeys)
         {
             if (section[key] is { Length: > 0 } file && !PastedContent.IsContentInsteadOfPath(file))

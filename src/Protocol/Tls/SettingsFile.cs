@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Unicode;
 
 namespace Coordination.Protocol;
 
@@ -29,19 +28,17 @@ internal static class SettingsFile
 
     public static string ReadText(string path) => Decode(Read(path));
 
-    /// <summary>Decodes text in the encodings that editors and shells save, and normalizes its line breaks.</summary>
+    /// <summary>Whether decoded text had bytes that are not UTF-8, or the zero bytes of binary data or of UTF-16 without its mark.</summary>
+    public static bool IsUnreadable(ReadOnlySpan<char> text) => text.ContainsAny('\ufffd', '\0');
+
+    /// <summary>
+    /// Decodes UTF-8, or the encoding that a byte order mark names, and normalizes the line breaks. A comment may be in any code page, so
+    /// the caller checks its values with <see cref="IsUnreadable"/>.
+    /// </summary>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
-        // Without a byte order mark, assume UTF-16 only if the first two characters look like it. Otherwise, an ASCII number whose second
-        // digit was damaged to a zero byte would be decoded as a valid one-digit number.
-        Encoding encoding = bytes switch
-        {
-            [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,
-            [0xFF, 0xFE, ..] or [not 0, 0, not 0, 0, ..] => Encoding.Unicode,
-            [0xFE, 0xFF, ..] or [0, not 0, 0, not 0, ..] => Encoding.BigEndianUnicode,
-            _ => Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1,
-        };
-        return encoding.GetString(bytes).TrimStart('\ufeff').TrimEnd('\u001a')
+        using StreamReader reader = new(new MemoryStream(bytes.ToArray()), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        return reader.ReadToEnd().TrimStart('\ufeff').TrimEnd('\u001a')
             .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
     }
 }

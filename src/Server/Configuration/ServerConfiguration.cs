@@ -63,10 +63,20 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         return new ServerConfiguration(options, warnings);
     }
 
-    /// <summary>Reads and decodes a file that an operator edits.</summary>
+    /// <summary>Reads a <c>zoo.cfg</c> or a member list.</summary>
+    /// <param name="failure">The start of the message if the file cannot be read.</param>
+    /// <exception cref="ServerConfigurationException">The file cannot be read, is too large, or has a setting that is not UTF-8.</exception>
+    public static string ReadText(string path, string failure)
+    {
+        string text = ReadUncheckedText(path, failure);
+        UnreadableSettings.Refuse(text, path);
+        return text;
+    }
+
+    /// <summary>Reads and decodes a file that an operator edits. Bytes that are not UTF-8 become U+FFFD.</summary>
     /// <param name="failure">The start of the message if the file cannot be read.</param>
     /// <exception cref="ServerConfigurationException">The file cannot be read or is too large.</exception>
-    public static string ReadText(string path, string failure)
+    public static string ReadUncheckedText(string path, string failure)
     {
         try
         {

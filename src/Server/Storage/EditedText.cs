@@ -8,7 +8,7 @@ internal static class EditedText
     /// <summary>White space, and what editors leave behind: no-break and zero-width spaces, a byte order mark and a DOS end mark.</summary>
     private static readonly char[] Invisible = [' ', '\t', '\f', '\u00a0', '\u200b', '\ufeff', '\u001a', '\0'];
 
-    /// <summary>Decodes UTF-8, UTF-16 or UTF-32 text, and falls back to ISO 8859-1, Java's encoding for properties files.</summary>
+    /// <summary>Decodes UTF-8, or the encoding that a byte order mark names. Other bytes become U+FFFD.</summary>
     /// <returns>The text, with <c>\n</c> as its only line break.</returns>
     public static string Decode(ReadOnlySpan<byte> bytes) => SettingsFile.Decode(bytes);
 

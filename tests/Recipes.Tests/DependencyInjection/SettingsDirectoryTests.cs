@@ -145,11 +145,12 @@ public sealed class SettingsDirectoryTests : IDisposable
     [InlineData("secret", "", "not valid JSON")]
     [InlineData("secret", "{\n\"KeyPassword\": topsecret }", "line 2")]
     [InlineData("secret", "[]", "object")]
+    [InlineData("secret", "{ \"ConnectionStrings\": { \"Coordination\": \"zk/caf\u00e9\" } }", "is not UTF-8")]
     [InlineData("secret", "{}", "no value for ConnectionStrings:Coordination")]
     [InlineData("secret", """{ "Coordination": { "ConnectionString": "zk", "Tls": { "Enabled": true, "CertificateFile": "x.pem" } } }""", "no file x.pem")]
     public async Task An_unusable_folder_stops_the_start_and_says_why(string name, string? content, string cause)
     {
-        await File.WriteAllTextAsync(Settings, content ?? Written);
+        await File.WriteAllTextAsync(Settings, content ?? Written, Encoding.Latin1);
         HostApplicationBuilder builder = Builder("{}");
         builder.Configuration[Setting] = name;
         builder.AddCoordination();

@@ -16,11 +16,10 @@ public sealed class EditedFileTests : IDisposable
     [InlineData("utf-8", true, "\r\n")]
     [InlineData("utf-8", false, "\r")]
     [InlineData("utf-16", true, "\r\n")]
-    [InlineData("utf-16", false, "\r\n")]
     [InlineData("utf-16BE", true, "\n")]
     [InlineData("utf-32", true, "\r\n")]
-    [InlineData("latin1", false, " \r\n\u00a0")]
-    public void Configuration_files_are_read_in_any_encoding(string name, bool hasMark, string lineBreak)
+    [InlineData("utf-8", false, " \r\n\u00a0")]
+    public void Configuration_files_are_read_as_UTF8_or_by_their_byte_order_mark(string name, bool hasMark, string lineBreak)
     {
         var encoding = Encoding.GetEncoding(name);
         _files.Write("data/myid", "2\n", Save);
@@ -43,6 +42,63 @@ public sealed class EditedFileTests : IDisposable
         _files.AssertValues(ServerConfiguration.Read(file, [], new Hashtable()), "dataDir={home}/data|syncLimit=4|members=3");
 
         byte[] Save(string text) => [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(text.ReplaceLineEndings(lineBreak))];
+    }
+
+    [Theory]
+    [InlineData("dataDir={home}/caf\u00e9")]
+    [InlineData("dataLogDir={home}/caf\u00e9/log")]
+    [InlineData("dataDir={home}/x # f\u00fcr alle")]
+    [InlineData("ssl.keyStore.password=canary #\u00e4")]
+    [InlineData("\u00a0skipACL=no")]
+    [InlineData("server.1=z\u00fcrich:2888:3888")]
+    public void Setting_in_ISO_8859_1_is_refused_with_its_line(string line)
+    {
+        _files.Write("x # f\u00fcr alle/version-2/snapshot.0", "");
+        string file = _files.Write("zoo.cfg", $"# f\u00fcr alle\ndataDir=/d\n{line}\n", Encoding.Latin1.GetBytes);
+
+        string error = Assert.Throws<ServerConfigurationException>(() => ServerConfiguration.Read(file, [], new Hashtable())).Message;
+
+        Assert.Matches(@"zoo\.cfg:3: .*not UTF-8.*iconv", error);
+        Assert.DoesNotContain("canary", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Comments_in_ISO_8859_1_pass_also_after_a_reconfiguration()
+    {
+        _files.Write("data/myid", "2 # Z\u00fcrich\n", Encoding.Latin1.GetBytes);
+        string text = $"# Z\n! Z\ndataDir={{home}}/data\ninitLimit=9\nsyncLimit=4\n{ConfigurationFixture.Members}";
+        string file = _files.Write("zoo.cfg", text.Replace("\n", " # f\u00fcr alle\n", StringComparison.Ordinal), Encoding.Latin1.GetBytes);
+
+        ServerConfiguration configuration = ServerConfiguration.Read(file, [], new Hashtable());
+        new DynamicConfigurationFiles(PhysicalDisk.Instance, file).SaveCommitted(configuration.Options.Ensemble.Members!, dropsClientPort: false);
+
+        _files.AssertValues(configuration, "dataDir={home}/data|syncLimit=4|myid=2|members=3");
+        _files.AssertValues(ServerConfiguration.Read(file, [], new Hashtable()), "dataDir={home}/data|syncLimit=4|myid=2|members=3");
+    }
+
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void UTF16_without_a_byte_order_mark_is_refused_even_if_the_environment_names_the_dataDir(string name)
+    {
+        string file = _files.Write("zoo.cfg", "# secure\nsecureClientPort=2281\n", Encoding.GetEncoding(name).GetBytes);
+
+        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(
+            () => ServerConfiguration.Read(file, [], new Hashtable { ["ZOOKEEPER_DATADIR"] = "/d" }));
+
+        Assert.Contains("byte order mark", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Jaas_password_in_ISO_8859_1_is_refused_with_its_line_but_a_comment_passes()
+    {
+        string file = _files.Write(
+            "jaas", "// f\u00fcr alle\nA { m required user_a=\"a\"; };\nB { m required\n user_b=\"p\u00e4ss\"; };", Encoding.Latin1.GetBytes);
+
+        var jaas = JaasConfiguration.Load(file);
+
+        Assert.Equal("a", jaas.Section("A")[0]["user_a"]);
+        Assert.Matches("jaas:4: .*not UTF-8", Assert.Throws<ServerConfigurationException>(() => jaas.Section("B")).Message);
     }
 
     [Theory]

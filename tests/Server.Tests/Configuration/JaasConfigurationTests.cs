@@ -6,6 +6,9 @@ public sealed class JaasConfigurationTests
 {
     private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
+    private static readonly Dictionary<string, string> Properties =
+        new(StringComparer.Ordinal) { ["quoted"] = "${a}", ["a"] = "1", ["empty"] = "", ["user.name"] = "given" };
+
     [Fact]
     public void SASL_users_are_read_from_the_Server_section_of_the_JAAS_file()
     {
@@ -40,6 +43,46 @@ public sealed class JaasConfigurationTests
     [InlineData(@"\8\T\s\e\x41\u0041\'", "8Tsex41u0041'")]
     public void Escapes_mean_what_they_mean_in_Java(string written, string password) =>
         Assert.Equal(password, Users($"Server {{ {Module} required user_bob=\"{written}\"; }};")["bob"]);
+
+    /// <summary>The expected values are those of Java's <c>javax.security.auth.login.Configuration</c>.</summary>
+    [Theory]
+    [InlineData("${a}-${a}", "1-1")]
+    [InlineData("${quoted}", "${a}")]
+    [InlineData("x${empty}", "x")]
+    [InlineData("", "")]
+    [InlineData("$a$$ {a}$", "$a$$ {a}$")]
+    [InlineData("${a}${b", "1${b")]
+    [InlineData("${{a}}${a}", "${{a}}1")]
+    [InlineData("${{a}${a}", "${{a}${a}")]
+    [InlineData("${user.name}", "given")]
+    public void Properties_are_expanded_as_in_Java(string written, string password) =>
+        Assert.Equal(password, Users($"Server {{ {Module} required user_bob=\"{written}\"; }};")["bob"]);
+
+    [Fact]
+    public void Properties_that_Java_defines_for_paths_need_no_flag() => Assert.Equal(
+        $"{Environment.CurrentDirectory}{Path.DirectorySeparatorChar}a{Path.DirectorySeparatorChar}",
+        Users($"Server {{ {Module} required user_bob=\"${{user.dir}}${{/}}a${{file.separator}}\"; }};")["bob"]);
+
+    [Theory]
+    [InlineData("${SHOP_PASSWORD}", "-DSHOP_PASSWORD=")]
+    [InlineData("${PATH}", "environment")]
+    [InlineData("a${canary}b", "-DNAME=")]
+    [InlineData("${A:-canary}", "-DNAME=")]
+    [InlineData("${}", "-DNAME=")]
+    [InlineData("${empty}", "empty")]
+    public void Unknown_property_and_empty_expansion_are_refused_with_their_line(string written, string expected)
+    {
+        string error = Assert.Throws<ServerConfigurationException>(
+            () => Users($"Server {{\n {Module} required\n user_shop=\"{written}\"\n user_bob=\"b\"; }};")).Message;
+
+        Assert.StartsWith("jaas.conf:3: the value of user_shop ", error, StringComparison.Ordinal);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
+        Assert.DoesNotContain("canary", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Unknown_property_in_a_section_for_another_program_is_ignored() =>
+        Assert.Single(Users($"Client {{ m required keyTab=\"${{java.home}}/a\"; }}; Server {{ {Module} required user_bob=\"b\"; }};"));
 
     [Theory]
     [InlineData("")]
@@ -103,5 +146,5 @@ public sealed class JaasConfigurationTests
     }
 
     private static Dictionary<string, string> Users(string text) =>
-        JaasLoginModule.DigestUsers(JaasConfiguration.Parse(text, "jaas.conf").Section("Server"));
+        JaasLoginModule.DigestUsers(JaasConfiguration.Parse(text, "jaas.conf", Properties).Section("Server"));
 }

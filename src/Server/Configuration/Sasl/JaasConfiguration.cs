@@ -1,14 +1,18 @@
 using System.Text;
+using Coordination.Protocol;
 
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// A parsed JAAS file: <c>Section { module flag key="value" ...; };</c>. Messages quote only the names of sections and modules, because
-/// option values are passwords.
+/// A parsed JAAS file: <c>Section { module flag key="value" ...; };</c>. Messages quote only the names of sections, modules and options,
+/// because option values are passwords.
 /// </summary>
 internal sealed class JaasConfiguration
 {
     private readonly List<JaasLoginModule> _modules = [];
+
+    /// <summary>The unusable values. They count only in a section that the server reads, because Java programs can share the file.</summary>
+    private readonly List<(string Section, string Message)> _problems = [];
 
     /// <summary>Reads and parses a file.</summary>
     /// <param name="file">A path or a <c>file:</c> URL.</param>
@@ -18,7 +22,8 @@ internal sealed class JaasConfiguration
     {
         // Java allows java.security.auth.login.config==file, meaning "only this file", so the value can start with '='.
         file = PathOf(file.TrimStart('='));
-        return Parse(ServerConfiguration.ReadText(file, $"Cannot read the JAAS file '{file}' (java.security.auth.login.config)"), file, properties);
+        string text = ServerConfiguration.ReadUncheckedText(file, $"Cannot read the JAAS file '{file}' (java.security.auth.login.config)");
+        return Parse(text, file, properties);
     }
 
     /// <summary>Converts a <c>file:</c> URL, which Java accepts for a JAAS file or a keytab, to a path.</summary>
@@ -38,9 +43,13 @@ internal sealed class JaasConfiguration
         Tokenizer words = new(text, file);
         while (words.Next() is { } section)
         {
+            // The server would take such a section for a missing one.
+            if (SettingsFile.IsUnreadable(section))
+                throw new ServerConfigurationException($"{words.Where}: the name of a section is not UTF-8. Save the file as UTF-8");
+
             words.Expect("{");
             while (words.NextRequired() is { } module && module != "}")
-                configuration._modules.Add(new JaasLoginModule(section, module, Invariant($"{file}:{words.Line}"), ReadOptions(words, properties)));
+                configuration._modules.Add(new(section, module, words.Where, configuration.ReadOptions(section, words, properties)));
             words.Expect(";");
         }
 
@@ -48,9 +57,12 @@ internal sealed class JaasConfiguration
     }
 
     /// <summary>Returns the login modules of a section in file order. The list is empty if the section does not exist.</summary>
-    public IReadOnlyList<JaasLoginModule> Section(string name) => _modules.FindAll(module => module.Section == name);
+    /// <exception cref="ServerConfigurationException">A value in the section is not UTF-8, or cannot be expanded.</exception>
+    public IReadOnlyList<JaasLoginModule> Section(string name) => _problems.FindAll(problem => problem.Section == name) is [_, ..] problems
+        ? throw new ServerConfigurationException(string.Join('\n', problems.Select(static problem => problem.Message)))
+        : _modules.FindAll(module => module.Section == name);
 
-    private static Dictionary<string, string> ReadOptions(Tokenizer words, IReadOnlyDictionary<string, string>? properties)
+    private Dictionary<string, string> ReadOptions(string section, Tokenizer words, IReadOnlyDictionary<string, string>? properties)
     {
         Dictionary<string, string> options = new(StringComparer.Ordinal);
 
@@ -59,10 +71,11 @@ internal sealed class JaasConfiguration
         while (words.NextRequired() is { } key && key != ";")
         {
             words.Expect("=");
-            string value = words.NextRequired();
-            foreach ((string name, string text) in properties ?? Enumerable.Empty<KeyValuePair<string, string>>())
-                value = value.Replace($"${{{name}}}", text, StringComparison.Ordinal);
-            options[key] = value;
+            (options[key], string? problem) = JaasValue.Expand(words.NextRequired(), properties);
+            if (SettingsFile.IsUnreadable(key))
+                _problems.Add((section, $"{words.Where}: the name of an option is not UTF-8. Save the file as UTF-8"));
+            else if (problem is not null)
+                _problems.Add((section, $"{words.Where}: the value of {key} {problem}"));
         }
 
         return options;
@@ -73,8 +86,9 @@ internal sealed class JaasConfiguration
         private const string Punctuation = "{};=";
 
         private int _at;
+        private int _line = 1;
 
-        public int Line { get; private set; } = 1;
+        public string Where => Invariant($"{file}:{_line}");
 
         public void Expect(string sign)
         {
@@ -167,10 +181,10 @@ internal sealed class JaasConfiguration
         private void Skip(int count)
         {
             int end = count < 0 ? text.Length : _at + count;
-            Line += text.AsSpan(_at, end - _at).Count('\n');
+            _line += text.AsSpan(_at, end - _at).Count('\n');
             _at = end;
         }
 
-        private ServerConfigurationException Malformed(string what) => new(Invariant($"{file}:{Line}: invalid JAAS file: {what}"));
+        private ServerConfigurationException Malformed(string what) => new($"{Where}: invalid JAAS file: {what}");
     }
 }

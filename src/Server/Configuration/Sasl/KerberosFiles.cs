@@ -44,7 +44,7 @@ internal static class KerberosFiles
     {
         string[] files = file is not null ? [file] : (Environment.GetEnvironmentVariable("KRB5_CONFIG") ?? "/etc/krb5.conf").Split(':');
         return files.Where(File.Exists)
-            .SelectMany(static path => ServerConfiguration.ReadText(path, $"Cannot read the Kerberos configuration '{path}'").Split('\n'))
+            .SelectMany(static path => ServerConfiguration.ReadUncheckedText(path, $"Cannot read the Kerberos configuration '{path}'").Split('\n'))
             .Select(static line => line.Split('=', 2, StringSplitOptions.TrimEntries) is ["default_realm", var realm] ? realm.Trim('"') : null)
             .FirstOrDefault(static realm => realm is not null);
     }

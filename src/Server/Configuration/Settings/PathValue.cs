@@ -18,6 +18,11 @@ internal static partial class PathValue
         || setting.Key.EndsWith(".keyPath", StringComparison.Ordinal)
         || setting.Key.EndsWith(".passwordPath", StringComparison.Ordinal);
 
+    public static bool IsDirectory(ServerSetting setting) => setting.Key is "dataDir" or "dataLogDir";
+
+    /// <summary>Removes the quotes and the trailing comment of a path.</summary>
+    public static string Unquote(string value) => EditedText.Unquote(value, "#;!");
+
     /// <summary>Returns the path to use. Warns if that is not the parsed value, or not the path that the operator intended.</summary>
     /// <param name="value">The value as Java parses it.</param>
     /// <param name="line">The unparsed line, if the value is from a file.</param>
@@ -28,7 +33,7 @@ internal static partial class PathValue
         if (windowsPath?.EndsWith('\\') == true)
             report.Add($"{where}: {setting.Key} ends with a backslash, which joins the next line to it. Use forward slashes in paths");
 
-        string meant = EditedText.Unquote(windowsPath ?? value, "#;!");
+        string meant = Unquote(windowsPath ?? value);
         string inJava = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value));
         if (meant == value && inJava == value)
             return value;
@@ -93,8 +98,6 @@ internal static partial class PathValue
     /// <summary>Matches <c>${NAME}</c>, <c>$(NAME)</c>, <c>$NAME</c>, <c>%NAME%</c>, <c>{{ name }}</c> and a leading tilde.</summary>
     [GeneratedRegex(@"\$(\{[^}]*\}?|\([^)]*\)?|[A-Za-z_]\w*)|%[A-Za-z_][\w()]*%|\{\{.*?\}\}|^~", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Variable();
-
-    private static bool IsDirectory(ServerSetting setting) => setting.Key is "dataDir" or "dataLogDir";
 
     /// <summary>Whether a setting's path is derived from <c>dataDir</c>: the default log directory, or the generated secret file.</summary>
     private static bool IsDerived(ServerSetting setting, CoordinationServerOptions options) => setting.Key switch
