@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Protocol;
 using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Certificates;
 
-/// <summary>Reads certificates from PEM files in any common encoding, and from DER files.</summary>
+/// <summary>Reads certificates from PEM and DER files.</summary>
 internal static class CertificateFile
 {
     public static string ReadText(string file) => InputFile.Decode(ReadBytes(file), file);
@@ -23,7 +24,7 @@ internal static class CertificateFile
             if (bytes is [0x30, >= 0x80, ..])
                 all.Add(X509CertificateLoader.LoadCertificate(bytes));
             else
-                all.ImportFromPem(InputFile.Decode(bytes, file));
+                all.ImportFromPem(SettingsFile.Decode(bytes));
             return all.Count > 0 ? all : throw CliException.Usage($"{file} contains no PEM or DER certificate.");
         }
         catch (CryptographicException e)

@@ -66,15 +66,11 @@ internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output o
     /// <summary>Returns the absolute path of a file that the user named.</summary>
     public string ResolveFile(string file) => terminal.ResolveFile(file);
 
-    /// <summary>Reads a text file in any common encoding, without its byte-order mark. <c>-</c> is standard input.</summary>
-    public Task<string> ReadTextAsync(string file, CancellationToken cancellationToken) =>
-        ReadTextAsync(file, InputFile.DefaultLimit, cancellationToken);
-
-    /// <summary>Reads a text file, and refuses more than <paramref name="limit"/> bytes.</summary>
-    public async Task<string> ReadTextAsync(string file, int limit, CancellationToken cancellationToken) =>
+    /// <summary>Reads a file, and refuses more than <paramref name="limit"/> bytes. <c>-</c> is standard input.</summary>
+    public async Task<byte[]> ReadFileAsync(string file, int limit, CancellationToken cancellationToken) =>
         file == "-" && InShell
             ? throw CliException.Usage("The shell reads its commands from standard input. Name a file instead of '-'.")
-            : InputFile.Decode(await InputFile.ReadAsync(terminal, file, limit, cancellationToken), InputFile.NameOf(file));
+            : await InputFile.ReadAsync(terminal, file, limit, cancellationToken);
 
     /// <summary>Returns if the user agrees or passed <c>--yes</c>, and throws with <see cref="ExitCodes.Declined"/> otherwise.</summary>
     /// <param name="question">What will happen, as a question: <c>Delete 12 znodes under /app?</c></param>

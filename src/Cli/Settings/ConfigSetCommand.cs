@@ -58,9 +58,11 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         if (call.Get(_section) && call.Get(_null))
             throw CliException.Usage("--section cannot be combined with --null. To remove a section, use 'config rm'.");
 
+        InputFile.RequireReadableArgument(key + value);
         if (file is not null)
         {
-            value = await call.ReadTextAsync(file, MaxValueBytes, cancellationToken) switch
+            (byte[] bytes, string name) = (await call.ReadFileAsync(file, MaxValueBytes, cancellationToken), InputFile.NameOf(file));
+            value = (call.Get(_section) ? InputFile.DecodeJson(bytes, name) : InputFile.Decode(bytes, name)) switch
             {
                 [.. var line, '\r', '\n'] => line,
                 [.. var line, '\n'] => line,

@@ -18,8 +18,11 @@ internal sealed record SettingFile(string Text, string Name)
     /// <summary>The keys. They need far more memory than the text, so a command that stores them calls <see cref="ContentFor"/> first.</summary>
     public ConfigurationValues Content => field ??= Flatten();
 
-    public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken) =>
-        Parse(await call.ReadTextAsync(file, MaxBytes, cancellationToken), InputFile.NameOf(file));
+    public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken)
+    {
+        string name = InputFile.NameOf(file);
+        return Parse(InputFile.DecodeJson(await call.ReadFileAsync(file, MaxBytes, cancellationToken), name), name);
+    }
 
     public static SettingFile Parse(string text, string name)
     {

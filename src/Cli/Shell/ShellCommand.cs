@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Coordination.Client;
 
 namespace Coordination.Cli.Shell;
@@ -25,27 +24,19 @@ internal sealed class ShellCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        string? script = call.Get(_file) is { } file ? await call.ReadTextAsync(file, cancellationToken) : null;
+        string? file = call.Get(_file);
+        byte[]? script = file is null ? null : await call.ReadFileAsync(file, InputFile.DefaultLimit, cancellationToken);
+        string name = InputFile.NameOf(file ?? "-");
+        if (script is not null)
+            ScriptReader.Check(script, name);
+
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
         var session = new ShellSession(call, client);
         if (script is null && call.Terminal.IsInputTerminal)
             return await RunPromptAsync(call, client, session, cancellationToken);
 
-        using TextReader reader = script is null
-            ? new StreamReader(
-                call.Terminal.Input,
-                new UTF8Encoding(false, throwOnInvalidBytes: true),
-                detectEncodingFromByteOrderMarks: true,
-                leaveOpen: true)
-            : new StringReader(script);
-        try
-        {
-            return await RunScriptAsync(call, session, new(reader), cancellationToken);
-        }
-        catch (DecoderFallbackException e)
-        {
-            throw CliException.Usage("Standard input is not UTF-8. Pass the script with --file, which detects other encodings.", e);
-        }
+        using StreamReader reader = InputFile.OpenText(script is null ? call.Terminal.Input : new MemoryStream(script));
+        return await RunScriptAsync(call, session, new(reader, name), cancellationToken);
     }
 
     private static async Task<int> RunPromptAsync(
@@ -68,7 +59,7 @@ internal sealed class ShellCommand : CliCommand
     private async Task<int> RunScriptAsync(Invocation call, ShellSession session, ScriptReader reader, CancellationToken cancellationToken)
     {
         int result = ExitCodes.Success;
-        for (int number = 1; !session.HasEnded && await ReadLineAsync(call, reader, cancellationToken) is { } line; number++)
+        while (!session.HasEnded && await ReadLineAsync(call, reader, cancellationToken) is { } line)
         {
             int code = await session.RunAsync(line, cancellationToken);
             if (code is ExitCodes.Interrupted or ExitCodes.OutputClosed)
@@ -77,7 +68,7 @@ internal sealed class ShellCommand : CliCommand
             // Stop at the first error by default. After a failed cd, for example, later lines would act on the wrong znodes.
             if (code != ExitCodes.Success && !call.Get(_keepGoing))
             {
-                call.Output.Note(Invariant($"Stopped at line {number}. To continue after errors, pass --keep-going."));
+                call.Output.Note(Invariant($"Stopped at line {reader.LineNumber}. To continue after errors, pass --keep-going."));
                 return code;
             }
 

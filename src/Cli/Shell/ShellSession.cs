@@ -22,12 +22,14 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
 
     public bool HasEnded { get => field || call.Terminal.IsTerminating; private set; }
 
+    public static bool IsComment(string line) => line.TrimStart().StartsWith('#');
+
     /// <summary>Runs a line and returns its exit code. Errors are reported, not thrown.</summary>
     public async Task<int> RunAsync(string line, CancellationToken cancellationToken)
     {
         try
         {
-            if (line.TrimStart().StartsWith('#'))
+            if (IsComment(line))
                 return ExitCodes.Success;
 
             List<ShellWord> split = ShellWords.Split(line);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -17,7 +16,7 @@ internal sealed class CreateCommand : CliCommand
     private readonly Option<TimeSpan?> _ttl =
         Formats.DurationOption("--ttl", "Delete the znode when it is childless and unchanged for this long.");
     private readonly Option<string[]> _acl =
-        new("--acl") { Description = "An ACL entry, as for 'acl set'. You can repeat it.", HelpName = "entry" };
+        new("--acl") { Description = "An ACL entry, as for 'acl set', instead of the parent's. You can repeat it.", HelpName = "entry" };
 
     public CreateCommand()
         : base(
@@ -32,11 +31,10 @@ internal sealed class CreateCommand : CliCommand
         ZnodePath path = call.ResolvePath(call.Get(_path));
         CreateOptions options = ReadOptions(call);
         byte[] value = await _value.ReadAsync(call, cancellationToken) ?? _value.Encode(call, "");
-        CoordinationClient client = await call.ConnectAsync(cancellationToken);
         Znode created;
         try
         {
-            created = await client.CreateAsync(path, value, options, cancellationToken);
+            created = await NewZnode.CreateAsync(call, path, value, options, cancellationToken);
         }
         catch (ZnodeNotFoundException e)
         {
@@ -45,7 +43,6 @@ internal sealed class CreateCommand : CliCommand
         }
 
         call.Output.Result(new ZnodeJson(created.Path.Value).WithStat(created.Stat), created.Path.Value);
-        await OpenZnodeWarning.WarnAsync(call, [created.Path], cancellationToken);
         if (call.Get(_ephemeral) && !call.InShell)
             call.Output.Warning(
                 "The ephemeral znode is deleted now, because the command exits. To keep it, create it in 'coordination shell'.");

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -27,7 +25,7 @@ internal sealed class SetCommand : CliCommand
         ZnodePath path = call.ResolvePath(call.Get(_path));
         byte[] value = await _value.ReadAsync(call, cancellationToken) ?? await ReadPipedAsync(call, cancellationToken);
         CoordinationClient client = await call.ConnectAsync(cancellationToken);
-        string? mismatch = await FindMismatchAsync(call, client, path, value, cancellationToken);
+        await ProtectNumberAsync(call, client, path, value, cancellationToken);
         ZnodeStat stat;
         try
         {
@@ -36,23 +34,20 @@ internal sealed class SetCommand : CliCommand
         catch (ZnodeNotFoundException e)
         {
             stat = call.Get(_create)
-                ? await CreateAsync(client, path, value, cancellationToken)
+                ? await CreateAsync(call, client, path, value, cancellationToken)
                 : throw new CliException(ExitCodes.NotFound, $"The znode {path} does not exist. To create it, pass --create.", e);
-            await OpenZnodeWarning.WarnAsync(call, [path], cancellationToken);
         }
 
-        if (mismatch is not null)
-            call.Output.Warning(mismatch);
         call.Output.Result(new ZnodeJson(path.Value).WithStat(stat));
         return ExitCodes.Success;
     }
 
     private static async Task<ZnodeStat> CreateAsync(
-        CoordinationClient client, ZnodePath path, byte[] value, CancellationToken cancellationToken)
+        Invocation call, CoordinationClient client, ZnodePath path, byte[] value, CancellationToken cancellationToken)
     {
         try
         {
-            return (await client.CreateAsync(path, value, new() { PersistentParents = true }, cancellationToken)).Stat;
+            return (await NewZnode.CreateAsync(call, path, value, new() { PersistentParents = true }, cancellationToken)).Stat;
         }
         catch (ZnodeExistsException)
         {
@@ -60,22 +55,22 @@ internal sealed class SetCommand : CliCommand
         }
     }
 
-    /// <summary>Checks whether a number replaces a binary number in another format, which a counter would misread or reject.</summary>
-    private async Task<string?> FindMismatchAsync(
+    private async Task ProtectNumberAsync(
         Invocation call, CoordinationClient client, ZnodePath path, byte[] value, CancellationToken cancellationToken)
     {
-        bool isBinary = _value.IsNumber(call);
-        if (!isBinary && (_value.IsBase64(call) || !ValueFormat.IsDigits(value)))
-            return null;
-
         try
         {
-            return await client.TryGetAsync(path, cancellationToken) is { } old ? BinaryNumber.DescribeMismatch(old, value, isBinary) : null;
+            if (_value.IsBase64(call) || await client.TryGetAsync(path, cancellationToken) is not { } old)
+                return;
+
+            if (_value.IsNumber(call))
+                BinaryNumber.RejectOtherSize(old, value.Length);
+            else
+                BinaryNumber.RejectText(old, value);
         }
         catch (AccessDeniedException)
         {
             // Writing does not need the permission to read.
-            return null;
         }
     }
 

@@ -42,9 +42,7 @@ internal sealed class ValueInput
         if ((value == "-" ? value : call.Get(_file)) is { } file)
             return await ReadFileAsync(call, file, cancellationToken);
 
-        // If an argument was not valid UTF-8, the runtime has already replaced the invalid bytes with U+FFFD.
-        if (value?.Contains('\ufffd') == true)
-            call.Output.Warning("The value contains U+FFFD, so it may not have been UTF-8. For exact bytes, use --file or --base64.");
+        InputFile.RequireReadableArgument(value);
         return value is null ? null : Encode(call, value);
     }
 

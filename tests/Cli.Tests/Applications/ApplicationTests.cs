@@ -123,10 +123,11 @@ public sealed class ApplicationTests
 
         Assert.Empty((await server.SucceedAsync("create /open")).Error);
         Assert.Empty((await server.SucceedAsync("create /closed --acl auth::cdrwa", "create /closed/own --acl auth::cdrwa")).Error);
+        await server.SucceedAsync("create /closed/a --acl world:anyone:cdrwa");
         await server.ExpectAsync("create -p /closed/a/b", ExitCodes.Success, "Every client can read and change /closed/a/b");
-        await server.ExpectAsync("set /closed/c 1 --create", ExitCodes.Success, "Every client");
+        await server.ExpectAsync("set /closed/a/c 1 --create", ExitCodes.Success, "Every client");
         await server.SucceedAsync("export /open --output open.json");
-        await server.ExpectAsync("import open.json --to /closed/d", ExitCodes.Success, "Every client");
+        await server.ExpectAsync("import open.json --to /closed/a/d", ExitCodes.Success, "Every client");
     }
 
     [Fact]

@@ -157,8 +157,10 @@ public sealed class DoctorApplicationTests
                 .Concat(found["note skipped"].Where(message => message.Contains(link.ConnectionString, StringComparison.Ordinal))),
             static message => Assert.Contains("did not answer", message, StringComparison.Ordinal));
         Assert.Empty(found["warning exposed-znodes"].Concat(found["warning quota-acl"]));
-        if (command == "mntr")
-            (await tool.RunAsync("create", "/orders/new", "--server", link.ConnectionString)).Expect(ExitCodes.Success, "did not answer");
+
+        // Without a confirmation that the server passes ACLs on, only a copy is sure to protect a new znode.
+        await tool.SucceedAsync("create", "/orders/new", "--server", link.ConnectionString);
+        Assert.Equal(command == "mntr" ? Own : Acl.Open, (await tool.Client.GetAclAsync("/orders/new")).Entries);
     }
 
     [Fact]

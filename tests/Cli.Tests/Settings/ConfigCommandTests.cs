@@ -207,9 +207,9 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16BE", false)]
-    [InlineData("iso-8859-1", false)]
-    public async Task Import_detects_the_text_encoding_of_the_file(string name, bool hasMark)
+    [InlineData("utf-16BE", true)]
+    [InlineData("utf-8", false)]
+    public async Task Import_reads_UTF8_and_the_encoding_that_a_byte_order_mark_names(string name, bool hasMark)
     {
         var encoding = Encoding.GetEncoding(name);
         byte[] mark = hasMark ? encoding.GetPreamble() : [];

@@ -124,13 +124,14 @@ public sealed class InheritedAclTests : IAsyncDisposable
     public async Task A_change_under_a_protected_ancestor_warns_only_if_the_server_leaves_it_open(bool inherits)
     {
         await StartAsync(inherits);
-        await SucceedAsync($"acl set /orders {Ann}");
+        await SucceedAsync("create -p /orders/config", $"acl set /orders {Ann}");
 
         CommandResult set = (await RunAsync($"config set Password hunter2 {Config}")).Expect(ExitCodes.Success);
         await SucceedAsync("export /orders/config -o a.json");
         CommandResult import = (await RunAsync("import a.json --to /orders/copy")).Expect(ExitCodes.Success);
 
-        Assert.All([set, import], result => Assert.Equal(!inherits, result.Error.Contains("has the open ACL", StringComparison.Ordinal)));
+        Assert.Equal(!inherits, set.Error.Contains("has the open ACL", StringComparison.Ordinal));
+        Assert.Empty(import.Error);
     }
 
     [Theory]

@@ -15,49 +15,80 @@ public sealed class BinaryNumberTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Theory]
-    [InlineData(CounterLayout.Int64, 41, "20270001", "fails", "--int64")]
-    [InlineData(CounterLayout.Int64, -1, "7", "fails", "--int64")]
-    [InlineData(CounterLayout.Int32, 0x01354B41, "2027", "gets 842019383", "--int32")]
-    public async Task Digits_that_replace_a_counter_are_stored_with_a_warning_whose_advice_repairs_it(
-        CounterLayout layout, int old, string digits, string effect, string option)
+    [InlineData(CounterLayout.Int64, 41, "20270001", "--int64")]
+    [InlineData(CounterLayout.Int64, -1, "7", "--int64")]
+    [InlineData(CounterLayout.Int64, 41, "1,000.00", "--int64")]
+    [InlineData(CounterLayout.Int64, 41, "", "--int64")]
+    [InlineData(CounterLayout.Int32, 0x01354B41, "2500", "--int32")]
+    [InlineData(CounterLayout.Int32, 0x6B49D2F0, "2500", "--int32")]
+    [InlineData(CounterLayout.Int32, -2, "none", "--int32")]
+    public async Task Text_over_a_binary_number_is_refused_and_the_named_option_sets_the_number(
+        CounterLayout layout, int old, string text, string option)
     {
         IDistributedCounter counter = _tool.Client.CreateCounter("/values/invoice", layout);
         await counter.SetAsync(old);
 
-        CommandResult result = await _tool.SucceedAsync("set", "/values/invoice", digits);
+        (await _tool.RunAsync("set", "/values/invoice", text)).Expect(ExitCodes.Conflict, $"holds {DigitsOf(old)} ").Expect(ExitCodes.Conflict, option);
 
-        Assert.Matches($"^warning: /values/invoice held {DigitsOf(old)} .* {effect}\\. .* {option}\\.\n$", result.Error);
-        Assert.Equal(digits, (await _tool.SucceedAsync("get", "/values/invoice")).Output);
-        Assert.Empty((await _tool.SucceedAsync("set", "/values/invoice", digits, option)).Error);
-        Assert.Equal(digits, DigitsOf(await counter.GetAsync()));
+        Assert.Equal(old, await counter.GetAsync());
+        Assert.Empty((await _tool.SucceedAsync("set", "/values/invoice", "2500", option)).Error);
+        Assert.Equal(2500, await counter.GetAsync());
     }
 
     [Fact]
-    public async Task Piped_digits_and_a_number_of_another_size_also_cause_the_warning()
+    public async Task Text_from_a_pipe_a_file_or_an_import_and_a_number_of_another_size_are_refused_too()
     {
         await _tool.SucceedAsync("create", "/n", "41", "--int64");
+        await File.WriteAllTextAsync(_tool.Directory.Combine("n.txt"), "4\r\n", Encoding.Unicode);
+        const string Export = """{"znodes":[{"path":"/m"},{"path":"/n","value":"20270001"}]}""";
 
-        (await _tool.RunAsync("set", "/n", "42", "--int32")).Expect(ExitCodes.Success, "held 41 as a binary number of 8 bytes");
-        (await _tool.WithInput("43\n").RunAsync("set", "/n")).Expect(ExitCodes.Success, "held 42 as a binary number of 4 bytes");
+        (await _tool.RunAsync("set", "/n", "42", "--int32")).Expect(ExitCodes.Conflict, "--int64");
+        (await _tool.WithInput("43\n").RunAsync("set", "/n", "--create")).Expect(ExitCodes.Conflict, "--int64");
+        (await _tool.RunAsync("set", "/n", "--file", "n.txt")).Expect(ExitCodes.Conflict, "--int64");
+        (await _tool.WithInput(Export).RunAsync("import", "-", "--overwrite")).Expect(ExitCodes.Conflict, "--int64");
+
+        Assert.Null(await _tool.Client.ExistsAsync("/m"));
+        await _tool.WithInput(Export).SucceedAsync("import", "-", "--skip-existing");
+        Assert.Equal(41, await _tool.Client.CreateCounter("/n").GetAsync());
     }
 
+    [Fact]
+    public async Task Binary_input_and_an_exported_number_replace_a_number()
+    {
+        IDistributedCounter counter = _tool.Client.CreateCounter("/n");
+        await counter.SetAsync(41);
+        string export = (await _tool.SucceedAsync("export", "/n")).Output;
+
+        _tool.Input = [0, 0, 0, 0, 0, 0, 0, 42];
+        await _tool.SucceedAsync("set", "/n");
+        Assert.Equal(42, await counter.GetAsync());
+        await _tool.WithInput(export).SucceedAsync("import", "-", "--overwrite");
+        Assert.Equal(41, await counter.GetAsync());
+    }
+
+    /// <summary>Each character of the old value is one byte.</summary>
     [Theory]
     [InlineData("20270001", "20270002")]
+    [InlineData("20270001", "20270002 --int64")]
     [InlineData("202\n", "203")]
+    [InlineData("true", "0")]
+    [InlineData("K\u00c3\u00b6ln\r\n\t", "1")]
+    [InlineData("K\u00f6ln", "K\u00f6ln")]
+    [InlineData("\u00ff\u00fe5\0\r\0\n\0", "5")]
+    [InlineData("\u001b[0m", "plain")]
     [InlineData("", "1")]
     [InlineData("\0\0\0\0\0", "1")]
-    [InlineData("\0\0\0\0", "none")]
     [InlineData("\0\0\0\0", "MjAyNw== --base64")]
     [InlineData("\0\0\0\0", "842019383 --int32")]
-    public async Task Other_replacements_cause_no_warning(string old, string value)
+    public async Task Other_values_are_replaced(string old, string value)
     {
-        await _tool.Client.CreateAsync("/n", Encoding.UTF8.GetBytes(old));
+        await _tool.Client.CreateAsync("/n", Encoding.Latin1.GetBytes(old));
 
         Assert.Empty((await _tool.SucceedAsync(["set", "/n", .. value.Split(' ')])).Error);
     }
 
     [Fact]
-    public async Task A_client_that_may_not_read_the_counter_writes_without_the_warning()
+    public async Task A_client_that_may_not_read_the_counter_still_writes()
     {
         await _tool.Client.CreateAsync("/n", new byte[8], new() { Acl = [new(Permissions.Write, "world", "anyone")] });
 

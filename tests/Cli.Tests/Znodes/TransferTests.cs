@@ -54,15 +54,13 @@ public sealed class TransferTests
     [Theory]
     [InlineData(65001, true)]
     [InlineData(1200, true)]
-    [InlineData(1200, false)]
     [InlineData(1201, true)]
-    [InlineData(1201, false)]
     [InlineData(12000, true)]
-    [InlineData(1252, false)]
+    [InlineData(65001, false)]
     public async Task An_import_accepts_files_with_comments_and_in_common_encodings(int codePage, bool withMark)
     {
         await using TestTool tool = await TestTool.StartAsync();
-        Encoding encoding = CodePagesEncodingProvider.Instance.GetEncoding(codePage) ?? Encoding.GetEncoding(codePage);
+        var encoding = Encoding.GetEncoding(codePage);
         await File.WriteAllBytesAsync(tool.Directory.Combine("a.json"), encoding.GetBytes((withMark ? "\ufeff" : "") + Edited));
 
         await tool.SucceedAsync("import", "a.json");

@@ -63,6 +63,9 @@ internal sealed record ConnectionContext
     public string ToServerPath(ZnodePath path) =>
         Server?.IndexOf('/') is >= 0 and int slash ? Server[slash..].TrimEnd().TrimEnd('/') + path.Value : path.Value;
 
+    /// <summary>Works like <see cref="ToServerPath"/>, but returns a valid path for the chroot itself.</summary>
+    public ZnodePath OnServer(ZnodePath path) => new(path.IsRoot && HasChroot ? ToServerPath(path).TrimEnd('/') : ToServerPath(path));
+
     /// <summary>Whether the path, after the chroot is applied, is the reserved <c>/zookeeper</c> znode or one of its descendants.</summary>
     public bool IsSystemPath(ZnodePath path) => (ToServerPath(path) + "/").StartsWith("/zookeeper/", StringComparison.Ordinal);
 

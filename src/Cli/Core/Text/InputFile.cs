@@ -1,10 +1,11 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
+using Coordination.Server;
+using Coordination.Server.Configuration;
 
 namespace Coordination.Cli;
 
-/// <summary>Reads the files that users name, in the encodings that editors and shells save.</summary>
+/// <summary>Reads the files that users name. Text is UTF-8, unless a byte-order mark names another encoding.</summary>
 internal static class InputFile
 {
     public const int DefaultLimit = 512 * 1024 * 1024;
@@ -14,6 +15,12 @@ internal static class InputFile
 
     /// <summary>The memory needed per byte of input, because the bytes, text, parsed JSON and result are all in memory at once.</summary>
     private const int MemoryPerByte = 12;
+
+    /// <summary>Stands for a byte that is not UTF-8. It is ASCII's substitute character, because a valid export can contain U+FFFD.</summary>
+    private const char Substitute = '\u001a';
+
+    private static readonly Encoding Utf8 =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback(Substitute.ToString()));
 
     private static readonly JsonDocumentOptions Lenient =
         new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = MaxJsonDepth };
@@ -59,27 +66,59 @@ internal static class InputFile
         return count <= SmallLimit ? bytes[..count] : throw TooLarge(path, SmallLimit);
     }
 
-    /// <summary>Decodes UTF-8, UTF-16 or UTF-32, with or without a byte-order mark, and anything else as Windows-1252.</summary>
-    public static string Decode(ReadOnlySpan<byte> bytes, string name)
+    /// <summary>Reads a <c>zoo.cfg</c> or a member list as the server does.</summary>
+    public static string ReadServerSettings(string path)
     {
-        Encoding encoding = bytes switch
-        {
-            [0xff, 0xfe, 0, 0, ..] or [not 0, 0, 0, 0, ..] => new UTF32Encoding(bigEndian: false, false, throwOnInvalidCharacters: true),
-            [0, 0, 0xfe, 0xff, ..] or [0, 0, 0, not 0, ..] => new UTF32Encoding(bigEndian: true, false, throwOnInvalidCharacters: true),
-            [0xff, 0xfe, ..] or [not 0, 0, ..] => new UnicodeEncoding(bigEndian: false, false, throwOnInvalidBytes: true),
-            [0xfe, 0xff, ..] or [0, not 0, ..] => new UnicodeEncoding(bigEndian: true, false, throwOnInvalidBytes: true),
-            _ when bytes is [0xef, 0xbb, 0xbf, ..] || Utf8.IsValid(bytes) => new UTF8Encoding(false, throwOnInvalidBytes: true),
-            _ => CodePagesEncodingProvider.Instance.GetEncoding(1252)!,
-        };
         try
         {
-            string text = encoding.GetString(bytes).TrimStart('\ufeff');
-            return text.Contains('\0') ? throw CliException.Usage($"{name} is not a text file: it contains zero bytes.") : text;
+            return ServerConfiguration.ReadText(path, $"Cannot read {path}");
         }
-        catch (DecoderFallbackException e)
+        catch (ServerConfigurationException e)
         {
-            throw CliException.Usage($"{name} is not valid {encoding.WebName} text. It may be truncated or binary. Save it as UTF-8.", e);
+            throw CliException.Usage($"{e.Message.TrimEnd('.')}.", e);
         }
+    }
+
+    /// <summary>Opens text whose lines the caller checks with <see cref="IsUnreadable"/>. The stream stays open.</summary>
+    public static StreamReader OpenText(Stream stream) => new(stream, Utf8, detectEncodingFromByteOrderMarks: true, leaveOpen: true);
+
+    /// <summary>Whether text had bytes that are not UTF-8, or the zero bytes of binary data or of UTF-16 without its byte-order mark.</summary>
+    public static bool IsUnreadable(ReadOnlySpan<char> text) => text.ContainsAny(Substitute, '\0');
+
+    public static CliException Unreadable(string name, long line) =>
+        CliException.Usage(Invariant($"{name} is not UTF-8 text: see line {line}. Save it as UTF-8."));
+
+    /// <summary>Decodes text, and refuses it if any line is unreadable.</summary>
+    public static string Decode(byte[] bytes, string name)
+    {
+        string text = ReadAll(bytes);
+        return IsUnreadable(text) ? throw Unreadable(name, UnreadableLines(text).First()) : text;
+    }
+
+    /// <summary>Decodes JSON, and refuses it if anything but a comment is unreadable.</summary>
+    public static string DecodeJson(byte[] bytes, string name)
+    {
+        string text = ReadAll(bytes);
+        if (!IsUnreadable(text))
+            return text;
+
+        try
+        {
+            // JSON allows control characters only in comments.
+            ParseJson(text, name).Dispose();
+            return text.Replace(Substitute, '\ufffd').Replace('\0', '\ufffd');
+        }
+        catch (CliException e) when (e.InnerException is JsonException { LineNumber: { } index } && UnreadableLines(text).Contains(index + 1))
+        {
+            throw Unreadable(name, index + 1);
+        }
+    }
+
+    /// <summary>Refuses an argument that was not UTF-8. The runtime has already replaced its invalid bytes with U+FFFD.</summary>
+    public static void RequireReadableArgument(string? text)
+    {
+        if (text?.Contains('\ufffd') == true)
+            throw CliException.Usage("An argument is not UTF-8: it contains U+FFFD. Switch the terminal to UTF-8, or pass the value with --file.");
     }
 
     /// <summary>Parses JSON that may have comments and trailing commas. An error names the line, and never quotes the content.</summary>
@@ -97,6 +136,24 @@ internal static class InputFile
         catch (OutOfMemoryException e)
         {
             throw CliException.Usage($"{name} has more JSON values than fit into memory.", e);
+        }
+    }
+
+    private static string ReadAll(byte[] bytes)
+    {
+        using StreamReader reader = OpenText(new MemoryStream(bytes));
+        return reader.ReadToEnd().TrimStart('\ufeff');
+    }
+
+    private static IEnumerable<long> UnreadableLines(string text)
+    {
+        long line = 1;
+        foreach (char next in text)
+        {
+            if (next == '\n')
+                line++;
+            else if (IsUnreadable([next]))
+                yield return line;
         }
     }
 

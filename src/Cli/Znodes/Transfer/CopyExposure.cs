@@ -13,7 +13,7 @@ internal sealed class CopyExposure(Invocation call, ConnectionContext settings, 
     public static async Task<CopyExposure> CreateAsync(Invocation call, CancellationToken cancellationToken) => new(
         call, await call.Connection.GetSettingsAsync(cancellationToken), new(await call.Connection.ConnectWithoutChrootAsync(cancellationToken)));
 
-    public ZnodePath OnServer(ZnodePath path) => path.IsRoot ? call.ResolvePath(settings.ToServerPath(path)) : new(settings.ToServerPath(path));
+    public ZnodePath OnServer(ZnodePath path) => settings.OnServer(path);
 
     /// <summary>Sets the ACL that the copy will give to a znode.</summary>
     public void Plan(ZnodePath path, IReadOnlyList<Acl>? acl) => acls.Assume(OnServer(path), acl);

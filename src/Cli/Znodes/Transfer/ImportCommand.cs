@@ -13,7 +13,7 @@ internal sealed class ImportCommand : CliCommand
     private readonly Option<bool> _overwrite = ZnodeOptions.Flag("--overwrite", "Replace existing values that differ.");
     private readonly Option<bool> _skip = ZnodeOptions.Flag("--skip-existing", "Keep existing values that differ.");
     private readonly Option<bool> _noAcl =
-        ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and create znodes with the open ACL.");
+        ZnodeOptions.Flag("--no-acl", "Ignore the exported ACLs, and give new znodes their parent's readers.");
     private readonly Option<bool> _noCounters = SequenceCounters.CreateSkipOption();
     private readonly Option<bool> _dryRun = ZnodeOptions.Flag("--dry-run", "Show what would change, and change nothing.");
 
@@ -37,11 +37,13 @@ internal sealed class ImportCommand : CliCommand
     {
         ZnodeOptions.RejectCombination(call, _overwrite, _skip);
         string file = call.Get(_file);
-        ExportFile export = ExportFile.Parse(await call.ReadTextAsync(file, cancellationToken), InputFile.NameOf(file), !call.Get(_noAcl));
+        string name = InputFile.NameOf(file);
+        string json = InputFile.DecodeJson(await call.ReadFileAsync(file, InputFile.DefaultLimit, cancellationToken), name);
+        ExportFile export = ExportFile.Parse(json, name, !call.Get(_noAcl));
         ZnodePath source = export.Root;
         export = call.Get(_to) is { } to ? export.MoveTo(call.ResolvePath(to)) : export;
-        ImportPlan plan = await ImportPlan.CreateAsync(call, export, cancellationToken);
         bool overwrite = call.Get(_overwrite);
+        ImportPlan plan = await ImportPlan.CreateAsync(call, export, overwrite, cancellationToken);
         string[] different = [.. plan.Different.Select(static change => change.Znode.Path.Value)];
         if (different.Length > 0 && !overwrite && !call.Get(_skip))
         {
@@ -80,7 +82,7 @@ internal sealed class ImportCommand : CliCommand
         Dictionary<ZnodePath, IReadOnlyList<Acl>?> acls = export.Znodes.ToDictionary(static znode => znode.Path, static znode => znode.Acl);
         IEnumerable<ExportedZnode> written = plan.Missing.Concat(call.Get(_overwrite) ? plan.Different.Select(static change => change.Znode) : []);
         await exposure.ConfirmAsync(
-            from znode in written where znode is { Acl: null, Data.Length: > 0 } select (znode.Path, SourceOf(znode.Path)),
+            from znode in written where !plan.HasOwnAcl(znode) && znode.Data.Length > 0 select (znode.Path, SourceOf(znode.Path)),
             call.Get(_dryRun),
             cancellationToken);
 

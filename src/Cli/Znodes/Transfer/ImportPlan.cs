@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Znodes;
 
@@ -17,6 +18,7 @@ internal sealed class ImportPlan
     private const int ParentAllowance = 4 * 1024 * 1024;
 
     private readonly HashSet<ZnodePath> _parents = [];
+    private readonly HashSet<ZnodePath> _withParentAcl = [];
     private readonly ConnectionContext _settings;
     private HashSet<ZnodePath> _raised = [];
 
@@ -41,7 +43,7 @@ internal sealed class ImportPlan
 
     private bool HasIdentity => (_settings.User ?? _settings.TlsCert) is not null || _settings.Auth is not (null or "digest");
 
-    public static async Task<ImportPlan> CreateAsync(Invocation call, ExportFile export, CancellationToken cancellationToken)
+    public static async Task<ImportPlan> CreateAsync(Invocation call, ExportFile export, bool overwrite, CancellationToken cancellationToken)
     {
         var plan = new ImportPlan(await call.Connection.GetSettingsAsync(cancellationToken));
         Dictionary<ZnodePath, ExportedZnode> listed = export.Znodes.ToDictionary(static znode => znode.Path);
@@ -65,13 +67,14 @@ internal sealed class ImportPlan
             else if (current!.Stat.EphemeralOwner != 0 && plan._parents.Contains(path))
                 throw new CliException(ExitCodes.Conflict, $"{path} is ephemeral, so it cannot have children. Nothing was imported.");
             else if (wanted is not null && !current.Data.Span.SequenceEqual(wanted.Data))
-                plan.Different.Add((wanted, current.Stat.Version));
+                plan.AddDifferent(wanted, current, overwrite);
             else if (wanted is not null)
                 plan.Unchanged++;
         }
 
         if (await CurrentAccess.ReadAsync(call, cancellationToken) is { } access)
             plan.Keep(access, call.Output);
+        await plan.UseParentAclsAsync(await NewZnode.ReadAclsAsync(call, cancellationToken), export, listed, cancellationToken);
         await plan.Counters.CompareAsync(client, plan.Missing.Select(static znode => znode.Path), cancellationToken);
         plan._raised = plan.Counters.Parents();
         return plan;
@@ -90,6 +93,9 @@ internal sealed class ImportPlan
         }
     }
 
+    /// <summary>Whether a znode has an ACL other than a copy of its parent's.</summary>
+    public bool HasOwnAcl(ExportedZnode znode) => znode.Acl is not null && !_withParentAcl.Contains(znode.Path);
+
     /// <summary>Returns the writes. An update fails if the znode changed after the comparison.</summary>
     public List<BatchedWrite> ToWrites(bool overwrite)
     {
@@ -100,7 +106,7 @@ internal sealed class ImportPlan
             var options = new CreateOptions { Acl = NeedsWiderAcl(znode) ? [.. znode.Acl!, creator] : znode.Acl };
 
             // A value near the size limit fits into a setData request but not a create request, so create the znode empty and then set it.
-            bool isTight = SizeOf(znode) + CreateAllowance > _settings.RequestLimit && znode.Acl is null;
+            bool isTight = SizeOf(znode) + CreateAllowance > _settings.RequestLimit && !HasOwnAcl(znode);
             writes.Add(new(WriteKind.Create, znode.Path, isTight ? default : znode.Data.AsMemory(), Options: options));
             if (isTight)
                 writes.Add(new(WriteKind.Set, znode.Path, znode.Data, Version: 0));
@@ -126,6 +132,39 @@ internal sealed class ImportPlan
         < 1_000_000_000 and var large when name.Length == SequenceCounters.Digits || !char.IsAsciiDigit(name[^(SequenceCounters.Digits + 1)]) => large,
         _ => null,
     };
+
+    private void AddDifferent(ExportedZnode wanted, Znode current, bool overwrite)
+    {
+        // An export has an empty value for a counter that had not been written yet.
+        if (overwrite && wanted.Data.Length > 0)
+            BinaryNumber.RejectText(current, wanted.Data);
+        Different.Add((wanted, current.Stat.Version));
+    }
+
+    /// <summary>Gives each new znode without an ACL the readers of its parent.</summary>
+    private async Task UseParentAclsAsync(
+        AclTree acls, ExportFile export, Dictionary<ZnodePath, ExportedZnode> listed, CancellationToken cancellationToken)
+    {
+        ZnodePath[] created = [.. Missing.Select(static znode => znode.Path)];
+        await acls.LoadAsync(
+            created.Where(static path => !path.IsRoot).Select(static path => path.Parent).Except(created).Select(_settings.OnServer), cancellationToken);
+        for (int i = 0; i < Missing.Count; i++)
+        {
+            ZnodePath path = created[i];
+
+            // If the source did not inherit ACLs, the export shows that this znode was open although its parent was not.
+            bool wasOpen = export.Inherited is null && !path.IsRoot && listed.GetValueOrDefault(path.Parent)?.Acl is not null;
+            if (Missing[i].Acl is null && !wasOpen
+                && await ParentAcl.ChooseAsync(acls, _settings.OnServer(path), cancellationToken) is { } acl && !AclTree.IsOpen(acl))
+            {
+                Missing[i] = Missing[i] with { Acl = acl };
+                _withParentAcl.Add(path);
+            }
+
+            if (_parents.Contains(path))
+                acls.Assume(_settings.OnServer(path), Missing[i].Acl ?? Acl.Open);
+        }
+    }
 
     private void Keep(CurrentAccess access, Output output)
     {
