@@ -17,6 +17,9 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
 
     private readonly Queue<(PastZnode Past, ZnodePath Path)> _toCompare = new();
 
+    /// <summary>The ACL for the znodes that were open, if the subtree is restored under a protected znode.</summary>
+    public IReadOnlyList<Acl>? DestinationAcl { get; init; }
+
     /// <summary>The creates and value changes, parents first.</summary>
     public List<BatchedWrite> Writes { get; } = [];
 
@@ -167,7 +170,11 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
             Counters.Add(path, number);
     }
 
-    private IReadOnlyList<Acl> AclOf(PastZnode past, ZnodePath path) => access?.Adjust(path, tree.Acls.Get(past.AclId)) ?? tree.Acls.Get(past.AclId);
+    private IReadOnlyList<Acl> AclOf(PastZnode past, ZnodePath path)
+    {
+        IReadOnlyList<Acl> acl = access?.Adjust(path, tree.Acls.Get(past.AclId)) ?? tree.Acls.Get(past.AclId);
+        return acl.SequenceEqual(Acl.Open) ? DestinationAcl ?? acl : acl;
+    }
 
     private BatchedWrite CreateOf(PastZnode past, ZnodePath path)
     {

@@ -102,7 +102,10 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
         // Sync before comparing. A lagging server could still show deleted znodes, and the restore would then skip them.
         using ProgressLine progress = call.Output.Progress("Comparing");
         await client.SyncAsync(into, cancellationToken);
-        SubtreePlan plan = new(client, past.State.Tree, overwrite, access);
+        SubtreePlan plan = new(client, past.State.Tree, overwrite, access)
+        {
+            DestinationAcl = from == into ? null : await NewZnode.ChooseAclOfCopyAsync(call, into, cancellationToken),
+        };
         if (from == into)
             await plan.AddAncestorsAsync(top, into, cancellationToken);
         else if (!into.IsRoot && await client.ExistsAsync(into.Parent, cancellationToken) is null)

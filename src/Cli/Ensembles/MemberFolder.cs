@@ -23,7 +23,7 @@ internal sealed class MemberFolder
     private MemberFolder(string directory)
     {
         _directory = directory;
-        _text = CertificateFile.ReadText(PathOf("zoo.cfg")).ReplaceLineEndings("\n");
+        _text = InputFile.ReadServerSettings(PathOf("zoo.cfg"));
         _entries = EditedText.ParseProperties(_text);
     }
 
@@ -58,7 +58,7 @@ internal sealed class MemberFolder
                     return QuorumConfiguration.Parse(_entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
 
                 string file = PathOf(Path.GetFileName(dynamic));
-                return File.Exists(file) ? QuorumConfiguration.Parse(CertificateFile.ReadText(file)) : null;
+                return File.Exists(file) ? QuorumConfiguration.Parse(InputFile.ReadServerSettings(file)) : null;
             }
             catch (QuorumConfigurationException)
             {

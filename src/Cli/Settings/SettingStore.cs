@@ -15,7 +15,7 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
 
     public CoordinationConfigurationSource Source => source;
 
-    public ConfigurationWriter Writer { get; } = new(client, source);
+    public ConfigurationWriter Writer { get; } = new(client, source) { GivesRootParentAcl = true };
 
     /// <summary>The subtrees that the application reads. Changes go to the last one, which overrides the others.</summary>
     public IReadOnlyList<ZnodePath> Roots { get; } = ConfigurationSnapshot.From(source, []).Roots;

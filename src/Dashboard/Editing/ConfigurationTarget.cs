@@ -9,7 +9,7 @@ namespace Coordination.Dashboard;
 /// <summary>The application configuration (a subtree of znodes) that a dashboard page shows or edits.</summary>
 internal sealed class ConfigurationTarget(ICoordinationClient client, CoordinationConfigurationSource source, string user)
 {
-    public ConfigurationWriter Writer { get; } = new(client, source) { Author = user };
+    public ConfigurationWriter Writer { get; } = new(client, source) { Author = user, GivesRootParentAcl = true };
 
     /// <summary>Finds the configuration that contains a znode, or returns null if there is no known configuration root for it.</summary>
     public static async Task<ConfigurationTarget?> FindAsync(ICoordinationClient client, ZnodePath path, string user, CancellationToken cancellationToken) =>

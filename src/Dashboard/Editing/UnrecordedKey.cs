@@ -10,9 +10,8 @@ internal static class UnrecordedKey
 {
     /// <returns>The ACL that gives the znode the readers of its parent, or null for the client's default.</returns>
     public static async Task<IReadOnlyList<Acl>?> ChooseAclAsync(
-        ICoordinationClient client, ZnodePath root, ZnodePath path, CancellationToken cancellationToken)
+        ICoordinationClient client, AclTree tree, ZnodePath root, ZnodePath path, CancellationToken cancellationToken)
     {
-        var tree = new AclTree(client);
         var finder = new KeptAclFinder(client, sections: null);
         for (; path != root && path.IsAtOrBelow(root) && await tree.GetStoredAsync(path, cancellationToken) is null; path = path.Parent)
         {
@@ -22,8 +21,7 @@ internal static class UnrecordedKey
 
         if (await tree.GetStoredAsync(path, cancellationToken) is not { } acl || AclTree.IsOpen(acl))
             return null;
-        if (await tree.ServersInheritAsync(cancellationToken))
-            return Acl.Open;
+        acl = await ParentAcl.ForChildAsync(tree, acl, cancellationToken);
         return acl is [] || AclTree.IsMasked(acl) ? throw Refusal(path.Value) : acl;
     }
 

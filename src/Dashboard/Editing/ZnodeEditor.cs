@@ -202,7 +202,13 @@ internal sealed class ZnodeEditor(
 
     private async Task CreateUnrecordedAsync(ZnodePath path, ReadOnlyMemory<byte> data, Scope scope, CancellationToken cancellationToken)
     {
-        IReadOnlyList<Acl>? acl = scope.Problem is null ? null : await UnrecordedKey.ChooseAclAsync(client, scope.Root, path, cancellationToken);
+        var tree = new AclTree(client);
+        await client.SyncAsync(path, cancellationToken);
+        IReadOnlyList<Acl>? acl = scope.Problem is null
+            ? await ParentAcl.ChooseAsync(tree, path, cancellationToken)
+            : await UnrecordedKey.ChooseAclAsync(client, tree, scope.Root, path, cancellationToken);
+        if (acl is not null)
+            await ParentAcl.CreateParentsAsync(client, tree, path, acl, cancellationToken);
         await client.CreateAsync(path, data, new() { CreateParents = true, PersistentParents = true, Acl = acl }, cancellationToken);
     }
 

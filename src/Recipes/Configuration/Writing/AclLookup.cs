@@ -8,6 +8,9 @@ internal sealed class AclLookup(AclTree tree, KeptAcls kept, ConfigurationPlan p
 {
     private readonly HashSet<ZnodePath> _undecided = [.. plan.Steps.Where(static step => step.Type == OpCode.Create).Select(static step => step.Path)];
 
+    /// <summary>The ACL that a new root takes from outside the source, or null for the client's default.</summary>
+    public IReadOnlyList<Acl>? AboveRoot { get; set; }
+
     /// <summary>
     /// Returns an ACL for use in a create, or throws if its password hashes are masked. The server masks them for a client without the
     /// admin permission.
@@ -43,17 +46,14 @@ internal sealed class AclLookup(AclTree tree, KeptAcls kept, ConfigurationPlan p
         return ifStored != ifInherited && await tree.ServerLacksInheritanceAsync(cancellationToken) ? ifStored : ifInherited;
     }
 
-    /// <summary>
-    /// Returns a znode's ACL. A new key has the readers of its section. It gets a copy of that ACL only if the servers do not apply it
-    /// themselves, because a copy misses later grants and removals.
-    /// </summary>
+    /// <summary>Returns a znode's ACL. A new key has the readers of its section.</summary>
     /// <returns>Null for the client's default.</returns>
     public async Task<IReadOnlyList<Acl>?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         // ACLs are inherited from as far up as the source's root. With the Spring Cloud layout, the plan's root is a child of that root,
         // such as /config/orders, and must inherit its ACL when it is first created.
         if (!path.IsAtOrBelow(plan.Before.Source.Root))
-            return null;
+            return AboveRoot;
 
         if (!path.IsRoot && _undecided.Remove(path))
             tree.Assume(path, await FindEarlierAsync(path, cancellationToken) ?? await ForChildAsync(path.Parent, cancellationToken));
@@ -94,7 +94,7 @@ internal sealed class AclLookup(AclTree tree, KeptAcls kept, ConfigurationPlan p
         if (acl is null)
             return null;
         if (!AclTree.IsOpen(acl))
-            return await tree.ServersInheritAsync(cancellationToken) ? Acl.Open : acl;
+            return await ParentAcl.ForChildAsync(tree, acl, cancellationToken);
 
         EffectiveAcl above = await tree.GetEffectiveAsync(parent, cancellationToken);
         bool isInProtectedSection = !above.IsPublic && !plan.Before.Root.IsAtOrBelow(above.Owner);

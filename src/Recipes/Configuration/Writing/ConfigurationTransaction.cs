@@ -231,9 +231,10 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         List<TransactionStep> steps = [];
         if (!plan.Before.Znodes.ContainsKey(_root) && !_root.IsRoot)
         {
+            Acls.AboveRoot = writer.GivesRootParentAcl ? await ParentAcl.ChooseAsync(tree, _root, cancellationToken) : null;
             for (ZnodePath path = _root.Parent; !path.IsRoot && await client.ExistsAsync(path, cancellationToken) is null; path = path.Parent)
             {
-                IReadOnlyList<Acl>? acl = AclLookup.RequireComplete((await Kept.FindAsync(new(path), cancellationToken))?.Entries, path);
+                IReadOnlyList<Acl>? acl = AclLookup.RequireComplete((await Kept.FindAsync(new(path), cancellationToken))?.Entries, path) ?? Acls.AboveRoot;
                 tree.Assume(path, acl);
                 steps.Insert(0, new(OpCode.Create, path, Acl: acl));
             }

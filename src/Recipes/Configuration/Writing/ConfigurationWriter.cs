@@ -65,6 +65,9 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <summary>Receives the warnings of each commit, because application code often discards the result.</summary>
     internal ILogger Logger { get; init; } = NullLogger.Instance;
 
+    /// <summary>Whether a new root has its parent's readers. In an application, the client's own default decides instead.</summary>
+    internal bool GivesRootParentAcl { get; init; }
+
     private static string LocalUser => $"{Environment.UserName}@{Environment.MachineName}";
 
     /// <summary>Returns the author that the history shows if <see cref="Author"/> is not set.</summary>
