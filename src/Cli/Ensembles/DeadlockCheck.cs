@@ -6,7 +6,7 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The check of <c>doctor</c> for deadlocks. A cycle is only a note, because work that a holder does not await can look like one.</summary>
+/// <summary>The check of <c>doctor</c> for deadlocks.</summary>
 internal static class DeadlockCheck
 {
     private const int MaxInFlight = 128;
@@ -26,7 +26,7 @@ internal static class DeadlockCheck
         foreach (ZnodePath[] batch in old.Chunk(MaxInFlight))
             znodes.AddRange((await Task.WhenAll(batch.Select(ReadAsync))).OfType<Znode>());
 
-        return DeadlockFindings.Of(QueueRecognition.Describe(znodes), now).Select(static text => new Finding(Severity.Note, "deadlock", text, Advice));
+        return DeadlockFindings.Shorten(DeadlockFindings.Check(QueueRecognition.Describe(znodes), now)).Select(static cycle => cycle with { Advice = Advice });
 
         bool IsOld(LockContender contender) => now - contender.Since > LockCycle.LongWait;
 

@@ -16,6 +16,9 @@ internal sealed record AreaHealth(string Summary, IReadOnlyList<Finding> Problem
     /// <summary>Something that may help to find a fault, but is also true of healthy applications, or null.</summary>
     public string? Fact { get; init; }
 
+    /// <summary>A label for a <see cref="Fact"/> that is no problem yet, but keeps the area from counting as healthy, or null.</summary>
+    public string? Suspicion { get; init; }
+
     public JsonObject ToJson() => new()
     {
         ["summary"] = Summary,
@@ -23,8 +26,10 @@ internal sealed record AreaHealth(string Summary, IReadOnlyList<Finding> Problem
         ["error"] = Error,
         ["note"] = Note,
         ["fact"] = Fact,
+        ["suspicion"] = Suspicion,
         ["total"] = Problems.Count,
         ["problems"] = ViewJson.List(Problems.OrderByDescending(static problem => problem.Severity)
+            .ThenByDescending(static problem => problem.Check == DeadlockFindings.Id) // A cycle can be the cause of older waits.
             .ThenBy(static problem => problem.Since ?? DateTimeOffset.MaxValue)
             .Take(MaxListed)
             .Select(static problem => new JsonObject

@@ -44,11 +44,16 @@ internal sealed class HealthChecks(
         LockDescription[] locks = [.. scans.PlainLocksOf(scan)];
         string summary = $"{Count(locks.Length, "lock")}, {Count(locks.Sum(static queue => queue.Waiters.Count()), "waiter")}";
         Dictionary<ZnodePath, RequestHold> overdue = scans.Requests.Check(root, locks, DateTimeOffset.UtcNow);
-        Finding[] problems = [.. locks.Select(queue => LockFindings.CheckHolder(queue, overdue) ?? LockFindings.Check(queue)).OfType<Finding>()];
-        return new(summary, problems, scan.IsComplete, Gaps(scan))
+        List<Finding> cycles = DeadlockFindings.Check(scan.Items, DateTimeOffset.UtcNow);
+        List<Finding> lasting = cycles.FindAll(static cycle => cycle.NeedsAttention);
+        Finding? young = cycles.Find(static cycle => !cycle.NeedsAttention);
+        HashSet<string> explained = [.. lasting.SelectMany(static cycle => cycle.Paths)];
+        IEnumerable<Finding?> waits = locks.Where(queue => !explained.Contains(queue.Path.Value))
+            .Select(queue => LockFindings.CheckHolder(queue, overdue) ?? LockFindings.Check(queue));
+        return new(summary, [.. lasting, .. waits.OfType<Finding>()], scan.IsComplete, Gaps(scan))
         {
-            Fact = DeadlockFindings.Of(locks, DateTimeOffset.UtcNow).FirstOrDefault()
-                ?? LockFindings.OldHolders(locks, [.. applications.Under(root).JobParents]),
+            Suspicion = young is null ? null : "Possible deadlock",
+            Fact = young?.Message ?? LockFindings.OldHolders(locks, [.. applications.Under(root).JobParents]),
         };
     }
 

@@ -34,6 +34,9 @@ internal sealed record LockCycle(IReadOnlyList<ZnodePath> Locks, string Text, IR
 
     private const int MaxWaitsNamed = 10;
 
+    /// <summary>When the last of the waiters queued.</summary>
+    public DateTimeOffset Since { get; private init; }
+
     public string Message => $"Possible deadlock: {Text}. {Remedy}";
 
     public static LockCycle Of(IReadOnlyList<LockWait> waits)
@@ -42,17 +45,21 @@ internal sealed record LockCycle(IReadOnlyList<ZnodePath> Locks, string Text, IR
         return new(
             [.. waits.Select(static wait => wait.Held.Path)],
             string.Join("; ", waits.Take(MaxWaitsNamed)) + rest,
-            [.. waits.Select(static wait => wait.Waiter.FencingToken)]);
+            [.. waits.Select(static wait => wait.Waiter.FencingToken)])
+        {
+            Since = waits.Max(static wait => wait.Waiter.Since),
+        };
     }
 
     /// <summary>Whether a waiter's caller is this holder. Both znodes then belong to one session.</summary>
     public static bool IsSameCaller(LockContender holder, LockContender waiter, HeldLock held) =>
         holder.IsHolder && holder.FencingToken == held.Token && holder.SessionId == waiter.SessionId;
 
-    /// <summary>Finds the cycles whose waiters all queued over <see cref="LongWait"/> ago. Each lock is in at most one of them.</summary>
-    public static List<LockCycle> FindAll(IReadOnlyCollection<LockDescription> locks, DateTimeOffset now)
+    /// <summary>Finds the cycles whose waiters all queued long ago. Each lock is in at most one of them.</summary>
+    /// <param name="age">How long ago, if not <see cref="LongWait"/>.</param>
+    public static List<LockCycle> FindAll(IReadOnlyCollection<LockDescription> locks, DateTimeOffset now, TimeSpan? age = null)
     {
-        Dictionary<LockDescription, Queue<LockWait>> unvisited = WaitsByHeldLock(locks, now);
+        Dictionary<LockDescription, Queue<LockWait>> unvisited = WaitsByHeldLock(locks, now - (age ?? LongWait));
         List<LockCycle> cycles = [];
         foreach (LockDescription start in locks.Where(unvisited.ContainsKey))
         {
@@ -84,7 +91,7 @@ internal sealed record LockCycle(IReadOnlyList<ZnodePath> Locks, string Text, IR
         return cycles;
     }
 
-    private static Dictionary<LockDescription, Queue<LockWait>> WaitsByHeldLock(IReadOnlyCollection<LockDescription> locks, DateTimeOffset now)
+    private static Dictionary<LockDescription, Queue<LockWait>> WaitsByHeldLock(IReadOnlyCollection<LockDescription> locks, DateTimeOffset before)
     {
         ILookup<long, (LockDescription Lock, LockContender Holder)> holders = locks
             .SelectMany(static queue => queue.Holders, static (queue, holder) => (queue, holder))
@@ -92,7 +99,7 @@ internal sealed record LockCycle(IReadOnlyList<ZnodePath> Locks, string Text, IR
         IEnumerable<LockWait> waits =
             from awaited in locks
             from waiter in awaited.Waiters
-            where now - waiter.Since > LongWait
+            where waiter.Since < before
             from named in HeldLock.Parse(waiter.HeldLocks)
             from held in holders[named.Token]
             where IsSameCaller(held.Holder, waiter, named)

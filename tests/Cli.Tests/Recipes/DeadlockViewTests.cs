@@ -8,9 +8,9 @@ namespace Coordination.Cli.Tests.Recipes;
 public sealed class DeadlockViewTests
 {
     [Theory]
-    [InlineData(20, true)]
+    [InlineData(61, true)]
     [InlineData(-3600, false)]
-    public async Task Locks_and_doctor_show_a_cycle_only_when_it_is_old_and_it_is_only_a_note(int age, bool isShown)
+    public async Task Locks_and_doctor_warn_of_a_cycle_only_when_it_is_old(int age, bool isShown)
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddSeconds(-age)) });
         int healthy = (await tool.RunAsync("doctor", "--strict")).ExitCode;
@@ -27,11 +27,11 @@ public sealed class DeadlockViewTests
         string cycle = $"Possible deadlock: {me} holds /locks/a and waits for /locks/b; {me} holds /locks/b and waits for /locks/a.";
         Assert.Equal((2, isShown), (locks.Json.GetArrayLength(), locks.Error.Contains(cycle, StringComparison.Ordinal)));
         Assert.Equal(
-            isShown ? [$"note {cycle}"] : [],
+            isShown ? [$"warning {cycle}"] : [],
             from JsonElement finding in doctor.Json.GetProperty("findings").EnumerateArray()
             where finding.GetProperty("check").GetString() == "deadlock"
             select $"{finding.GetProperty("severity")} {finding.GetProperty("message")}");
-        Assert.Equal(healthy, doctor.ExitCode);
+        Assert.Equal(isShown ? ExitCodes.CheckFailed : healthy, doctor.ExitCode);
 
         string token = locks.Json[0].GetProperty("holders")[0].GetProperty("fencingToken").GetString()!;
         await tool.SucceedAsync("break-lock", "/locks/a", "--token", token, "--yes");

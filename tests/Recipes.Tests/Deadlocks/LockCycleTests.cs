@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes.Doctor;
 using Coordination.Recipes.Inspection;
 
 namespace Coordination.Recipes.Tests;
@@ -29,6 +30,25 @@ public sealed class LockCycleTests
     {
         Assert.Empty(LockCycle.FindAll(Scan((1, 2), (2, 1)), DateTimeOffset.UnixEpoch + LockCycle.LongWait));
         Assert.Empty(LockCycle.FindAll(Scan((1, 2), (1, 3), (2, 4), (3, 4)), Late));
+    }
+
+    [Theory]
+    [InlineData(60, "Note")]
+    [InlineData(61, "Warning")]
+    public void A_cycle_becomes_a_warning_after_a_minute(int seconds, string severity) => Assert.Equal(
+        severity, Assert.Single(DeadlockFindings.Check(Scan((1, 2), (2, 1)), DateTimeOffset.UnixEpoch.AddSeconds(seconds))).Severity.ToString());
+
+    [Fact]
+    public void A_cycle_is_as_old_as_its_last_waiter_and_a_young_one_does_not_hide_a_lasting_one()
+    {
+        List<LockDescription> locks = [.. Scan((1, 2), (2, 1), (1, 3), (3, 1), (4, 5), (5, 4)).Select(static queue => queue with
+        {
+            Contenders = [.. queue.Contenders.Select(static one => one.Identity is "caller-2" or "caller-5" ? one with { Since = Late } : one)],
+        })];
+
+        Assert.Equal(
+            ["Warning /app/1 /app/3", "Note /app/4 /app/5"],
+            DeadlockFindings.Check(locks, DateTimeOffset.UnixEpoch.AddSeconds(61)).Select(static cycle => $"{cycle.Severity} {string.Join(' ', cycle.Paths)}"));
     }
 
     [Fact]
