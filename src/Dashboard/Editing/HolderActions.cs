@@ -21,13 +21,10 @@ internal sealed class HolderActions(ZnodeReader reader, Func<LockDescription, bo
 {
     private const string Gone = "This holder no longer has the lock. Nothing was changed.";
 
-    /// <summary>
-    /// Whether a lock holder supports release requests. Semaphore holders and kazoo clients do not. Only this library reports an
-    /// application name, so a holder that has one supports the requests even if its znode is named in kazoo's style.
-    /// </summary>
+    /// <summary>Whether a lock holder supports release requests. Semaphore holders and kazoo clients do not.</summary>
     public static bool CanRequestRelease(LockDescription queue, LockContender contender) =>
         contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
-        && (queue.Naming != ContenderNaming.Kazoo || contender.Application is not null);
+        && (queue.Naming != ContenderNaming.Kazoo || ReleaseRequest.IsOfThisLibrary(contender));
 
     /// <summary>Whether the holder can be identified. Its fencing token is 0 if its znode may not be read.</summary>
     public static bool CanBreak(LockContender contender) => contender is { IsHolder: true, FencingToken: not 0 };
@@ -40,7 +37,7 @@ internal sealed class HolderActions(ZnodeReader reader, Func<LockDescription, bo
             ?? throw Conflict("This znode is not a lock holder that can receive the request. Nothing was sent.");
 
         // Curator requires the znode's data to be exactly the signal. This library also accepts the signal followed by the identity.
-        bool keepsData = holder.Application is not null || !ContenderName.IsProtected(znode.Path.Name);
+        bool keepsData = ReleaseRequest.IsOfThisLibrary(holder) || !ContenderName.IsProtected(znode.Path.Name);
         ReadOnlyMemory<byte> data = keepsData ? ReleaseRequest.SignalBefore(znode.Data) : ReleaseRequest.Signal;
         try
         {

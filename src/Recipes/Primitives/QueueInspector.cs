@@ -57,12 +57,11 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         return asked;
     }
 
-    /// <summary>Only this library records an application. Any other holder may be Curator's, which needs the signal alone.</summary>
     private async Task<bool> IsOfThisLibraryAsync(ZnodePath holder, CancellationToken cancellationToken)
     {
         try
         {
-            return await client.TryGetAsync(holder, cancellationToken) is { } znode && LockContender.Describe(znode).Application is not null;
+            return await client.TryGetAsync(holder, cancellationToken) is { } znode && ReleaseRequest.IsOfThisLibrary(LockContender.Describe(znode));
         }
         catch (AccessDeniedException)
         {

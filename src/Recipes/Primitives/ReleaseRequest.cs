@@ -61,6 +61,12 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         }
     }
 
+    /// <summary>
+    /// Whether a holder is known to accept a request that keeps its data. Any other holder may be Curator's, which needs the signal alone.
+    /// Before release 0.8.0, only the application's name showed that a holder was this library's.
+    /// </summary>
+    public static bool IsOfThisLibrary(LockContender holder) => !ContenderName.MayBeCurator(holder.Path.Name) || holder.Application is not null;
+
     /// <summary>Returns a request that keeps the holder's data.</summary>
     public static ReadOnlyMemory<byte> SignalBefore(ReadOnlyMemory<byte> data) =>
         data.Span.StartsWith(Signal.Span) ? data : (byte[])[.. Signal.Span, (byte)' ', .. data.Span];

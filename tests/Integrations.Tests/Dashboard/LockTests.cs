@@ -47,7 +47,27 @@ public sealed class LockTests
         Assert.Equal(Cycle, $"{Assert.Single((await site.ViewAsync("locks"))["deadlocks"]!.AsArray())}");
         Assert.Single((await site.ViewAsync("locks?path=/locks/a"))["deadlocks"]!.AsArray());
         Assert.Empty((await site.ViewAsync("locks?path=/locks/other"))["deadlocks"]!.AsArray());
-        await site.ViewAsync("overview", static data => data.ToJsonString().Contains(Cycle, StringComparison.Ordinal));
+        JsonNode locks = (await site.ViewAsync("overview", static data => data.ToJsonString().Contains(Cycle, StringComparison.Ordinal)))["areas"]![1]!;
+        Assert.True((int)locks["total"]! > 0 || locks["suspicion"] is not null, "The overview finds no problem.");
+    }
+
+    [Fact]
+    public async Task After_a_minute_a_cycle_is_one_problem_in_place_of_its_waits()
+    {
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddSeconds(-61)) });
+        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        long a = (await site.QueueAsync("/locks/a", "web-1")).Stat.Czxid;
+        long b = (await site.QueueAsync("/locks/b", "web-2")).Stat.Czxid;
+        await site.QueueAsync("/locks/b", FormattableString.Invariant($"web-1 _c_holds=/locks/a@{a}"));
+        await site.QueueAsync("/locks/a", FormattableString.Invariant($"web-2 _c_holds=/locks/b@{b}"));
+        await site.QueueAsync("/locks/slow", "web-3");
+        await site.QueueAsync("/locks/slow", "web-4");
+
+        JsonNode locks = (await site.ViewAsync("overview", static data => (bool)data["areas"]![1]!["isChecked"]!))["areas"]![1]!;
+
+        Assert.Equal(
+            ["deadlock /locks/a false", "locks /locks/slow false"],
+            locks["problems"]!.AsArray().Select(static problem => $"{problem!["check"]} {problem["path"]} {problem["isSevere"]}"));
     }
 
     [Theory]
@@ -78,6 +98,20 @@ public sealed class LockTests
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.ReleaseRequestedToken));
         Assert.False(handle.HandleLostToken.IsCancellationRequested);
         Assert.Contains(site.Log, line => line.Contains($"requested the release of {holder["path"]}", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(ContenderNaming.Curator)]
+    [InlineData(ContenderNaming.Kazoo)]
+    public async Task A_release_request_keeps_a_custom_identity(ContenderNaming naming)
+    {
+        await using Site site = await Site.WritableAsync();
+        IDistributedLock mutex = site.Client.CreateLock("/locks/a", new() { Naming = naming, Identity = "nightly backup" });
+        await using IDistributedLockHandle handle = await mutex.AcquireAsync();
+
+        (HttpStatusCode status, _) = await site.PostAsync("release", new { path = handle.HolderPath!.Value.Value, created = $"{handle.FencingToken}" });
+
+        Assert.Equal((HttpStatusCode.OK, "__REVOKE__ nightly backup"), (status, (await site.Client.TryGetAsync(handle.HolderPath.Value))!.ReadText()));
     }
 
     [Fact]

@@ -47,6 +47,19 @@ public sealed class HolderRecordTests : IAsyncLifetime
         Assert.Equal("mine", (await _log.Other.TryGetAsync(handle.HolderPath!.Value))!.ReadText());
     }
 
+    [Theory]
+    [MemberData(nameof(Namings))]
+    public async Task A_release_request_keeps_a_custom_identity(ContenderNaming naming)
+    {
+        IDistributedLock mutex = _log.Client.CreateLock(Path, new() { Naming = naming, Identity = "nightly backup" });
+        await using IDistributedLockHandle handle = await mutex.AcquireAsync();
+
+        Assert.True(await mutex.RequestReleaseAsync());
+
+        Assert.Equal(("nightly backup", true), (await mutex.InspectAsync()).Holders.Select(static one => (one.Identity, one.IsReleaseRequested)).Single());
+        await RecipeFixture.UntilCancelledAsync(handle.ReleaseRequestedToken);
+    }
+
     [Fact]
     public async Task A_holder_that_may_be_Curators_gets_the_release_signal_alone()
     {
