@@ -18,7 +18,7 @@ internal sealed class AttemptSupervisor(RecipeContext context, JobStore store, S
 
     public CancellationToken Token => _cancel.Token;
 
-    /// <summary>Why the attempt counts as failed however the job ends, or null.</summary>
+    /// <summary>Why the attempt counts as failed or canceled however the job ends, or null.</summary>
     public string? Failure => _failure;
 
     public void CancelOnShutdown(TimeSpan gracePeriod, CancellationToken stopping) =>

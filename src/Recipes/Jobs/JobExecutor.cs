@@ -43,7 +43,7 @@ internal sealed class JobExecutor(
             context.Logger.JobFailed(Name, run.ScheduledTime, error);
 
         Failures.Observe(record);
-        bool hasFailed = outcome == ScheduledJobOutcome.Failed && reason != JobRecord.Canceled;
+        bool hasFailed = outcome == ScheduledJobOutcome.Failed;
         if (hasFailed)
             Failures.Failed(Name, run, reason is null ? error!.GetType() : typeof(TimeoutException));
         else if (outcome == ScheduledJobOutcome.Succeeded)
@@ -61,7 +61,7 @@ internal sealed class JobExecutor(
             string tag = outcome.ToString().ToLowerInvariant();
             context.Metrics.JobEnded(Name, tag, duration);
             activity?.SetTag("coordination.outcome", tag).SetTag("error.type", error?.GetType().FullName)
-                .SetStatus(outcome == ScheduledJobOutcome.Succeeded ? ActivityStatusCode.Unset : ActivityStatusCode.Error, message);
+                .SetStatus(outcome is ScheduledJobOutcome.Succeeded or ScheduledJobOutcome.Canceled ? ActivityStatusCode.Unset : ActivityStatusCode.Error, message);
             Stop(activity);
         }
 
@@ -133,7 +133,13 @@ internal sealed class JobExecutor(
         if (IsCanceled())
         {
             string? reason = supervisor.Failure;
-            return (reason is null ? ScheduledJobOutcome.Interrupted : ScheduledJobOutcome.Failed, error is OperationCanceledException ? null : error, reason);
+            ScheduledJobOutcome outcome = reason switch
+            {
+                null => ScheduledJobOutcome.Interrupted,
+                JobRecord.Canceled => ScheduledJobOutcome.Canceled,
+                _ => ScheduledJobOutcome.Failed,
+            };
+            return (outcome, error is OperationCanceledException ? null : error, reason);
         }
 
         // A failure during shutdown is probably caused by a stopped dependency, so it counts as an interruption. Check ApplicationStopping

@@ -13,8 +13,7 @@ internal sealed class JobHealthCheck(IReadOnlyList<JobRunner> runners) : IHealth
         if (record.Paused)
             return null;
 
-        ScheduledJobRun? last = record.Runs.FirstOrDefault(static run =>
-            run.Outcome is ScheduledJobOutcome.Succeeded or ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned);
+        ScheduledJobRun? last = JobRecord.LastResultOf(record.Runs);
         return last?.Outcome switch
         {
             ScheduledJobOutcome.Failed => $"The run for {last.ScheduledTime:u} failed.",

@@ -37,8 +37,7 @@ internal sealed record JobRecord(
 
     [JsonIgnore]
     public ScheduledJobRun? LastFailure =>
-        Runs.FirstOrDefault(static run => run is { Outcome: ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned, Error: not Canceled })
-        ?? EarlierFailure;
+        Runs.FirstOrDefault(static run => run.Outcome is ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned) ?? EarlierFailure;
 
     /// <summary>The content of the znode <c>attempts</c>, or null if only release 0.2.0 has run the job.</summary>
     [JsonIgnore]
@@ -62,7 +61,7 @@ internal sealed record JobRecord(
             if (JsonSerializer.Deserialize(znode.Data.Span, JobJson.Default.JobRecord) is { Version: CurrentVersion } record
                 && record.Runs.All(static run => run is not null))
             {
-                return record with { Attempts = attempts is null ? null : JobAttempts.Parse(attempts) };
+                return record with { Runs = [.. record.Runs.Select(FromStored)], Attempts = attempts is null ? null : JobAttempts.Parse(attempts) };
             }
         }
         catch (JsonException e)
@@ -80,7 +79,11 @@ internal sealed record JobRecord(
     public static string Clip(string text) =>
         text.Length <= MaxTextLength ? text : text[..(MaxTextLength - (char.IsLowSurrogate(text[MaxTextLength]) ? 1 : 0))] + "…";
 
-    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, JobJson.Default.JobRecord);
+    /// <summary>Returns the latest attempt that shows whether the job works.</summary>
+    public static ScheduledJobRun? LastResultOf(IEnumerable<ScheduledJobRun> runs) =>
+        runs.FirstOrDefault(static run => run.Outcome is ScheduledJobOutcome.Succeeded or ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned);
+
+    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this with { Runs = [.. Runs.Select(ToStored)] }, JobJson.Default.JobRecord);
 
     public ScheduledJobRun? RunOf(long fencingToken) =>
         Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..] && run.FencingToken == fencingToken ? run : null;
@@ -90,8 +93,16 @@ internal sealed record JobRecord(
 
     public JobRecord WithEndedRun(ScheduledJobRun run) => this with { Runs = [run, .. Runs.Skip(1)] };
 
-    /// <summary>Release 0.2.0 throws on an unknown outcome, so a canceled attempt is stored as failed.</summary>
-    public JobRecord WithCanceledRun(ScheduledJobRun run) => WithEndedRun(run with { Outcome = ScheduledJobOutcome.Failed, Error = Canceled });
+    public JobRecord WithCanceledRun(ScheduledJobRun run) => WithEndedRun(AsCanceled(run));
+
+    /// <summary>Releases before 0.11.0 throw on this outcome, so a canceled attempt is stored as a failure with a fixed text.</summary>
+    private static ScheduledJobRun ToStored(ScheduledJobRun run) =>
+        run.Outcome == ScheduledJobOutcome.Canceled ? run with { Outcome = ScheduledJobOutcome.Failed, Error = Canceled } : run;
+
+    private static ScheduledJobRun FromStored(ScheduledJobRun run) =>
+        run is { Outcome: ScheduledJobOutcome.Failed, Error: Canceled } ? AsCanceled(run) : run;
+
+    private static ScheduledJobRun AsCanceled(ScheduledJobRun run) => run with { Outcome = ScheduledJobOutcome.Canceled, Error = null };
 }
 
 [JsonSourceGenerationOptions(

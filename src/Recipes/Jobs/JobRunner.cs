@@ -229,9 +229,9 @@ internal sealed class JobRunner
     private void LogChanges(JobRecord before, JobRecord after, ScheduledJobRun? run, DateTimeOffset now)
     {
         ScheduledJobRun? earlier = after.Runs.FirstOrDefault(attempt => attempt.FencingToken == before.Unfinished?.FencingToken);
-        if (earlier is { Error: JobRules.Skipped or JobRecord.Canceled })
+        if (earlier is { Error: JobRules.Skipped } or { Outcome: ScheduledJobOutcome.Canceled })
         {
-            _context.Logger.JobCanceled(Name, earlier.ScheduledTime, earlier.Error);
+            _context.Logger.JobCanceled(Name, earlier.ScheduledTime, earlier.Error ?? JobRecord.Canceled);
         }
         else if (before.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {

@@ -80,7 +80,7 @@ public enum ScheduledJobOutcome
     /// <summary>The job returned.</summary>
     Succeeded,
 
-    /// <summary>The job threw an exception, timed out or was canceled on request. See <see cref="ScheduledJobOptions.MaxRetries"/>.</summary>
+    /// <summary>The job threw an exception or timed out. See <see cref="ScheduledJobOptions.MaxRetries"/>.</summary>
     Failed,
 
     /// <summary>The host stopped and canceled the job. The occurrence is repeated.</summary>
@@ -91,4 +91,7 @@ public enum ScheduledJobOutcome
 
     /// <summary>This is the third lost attempt at the same occurrence, or it was too late to repeat it. The occurrence is not repeated.</summary>
     Abandoned,
+
+    /// <summary>The run was canceled with <see cref="ScheduledJobManager.CancelAsync"/>. It is neither retried nor repeated.</summary>
+    Canceled,
 }

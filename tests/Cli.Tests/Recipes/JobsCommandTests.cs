@@ -73,7 +73,9 @@ public sealed class JobsCommandTests
         await UntilAsync("doctor", "outlasted");
         (await tool.RunAsync("jobs", "cancel", "report", "--timeout", "0")).Expect(ExitCodes.Timeout, "still runs");
         end.SetResult();
-        await UntilAsync("jobs", "failed");
+        await UntilAsync("jobs", "canceled");
+        Assert.Equal("canceled", $"{(await tool.SucceedAsync("jobs", "--json")).Json[0].GetProperty("runs")[0].GetProperty("outcome")}");
+        Assert.DoesNotContain("did not succeed", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
         (await tool.RunAsync("jobs", "cancel", "report")).Expect(ExitCodes.Conflict);
 
         foreach (string wrong in (string[])["2000-01-01 01:00", "01/01/2000 01:00Z", "01:00Z", "", "2000-01-01T00:30Z"])

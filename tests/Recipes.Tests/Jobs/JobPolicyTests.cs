@@ -182,7 +182,13 @@ public sealed class JobPolicyTests() : RecipeContract(new EmbeddedFixture())
             hung.End.SetResult();
 
         ScheduledJobStatus job = await UntilAsync(_two, static job => job.NextRun == Night.AddDays(31));
-        Assert.Equal((JobRecord.Canceled, 0), (job.Runs.Single().Error, job.PendingRuns.Count));
+        Assert.Equal((ScheduledJobOutcome.Canceled, 0), (job.Runs.Single().Outcome, job.PendingRuns.Count));
+        if (!isRestarted)
+        {
+            await app.UntilLoggedAsync(": Canceled.");
+            await UntilHealthAsync(host, HealthStatus.Healthy);
+        }
+
         await jobs.RerunAsync(Name, Night);
         Assert.Equal(Night, (await app.CompleteNextAsync()).ScheduledTime);
     }

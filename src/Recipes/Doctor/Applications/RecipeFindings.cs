@@ -23,6 +23,9 @@ internal static class RecipeFindings
     public static Finding? Check(ScheduledJobStatus job)
     {
         ScheduledJobRun? last = job.Runs.FirstOrDefault(static run => run.Outcome is not (ScheduledJobOutcome.Running or ScheduledJobOutcome.Interrupted));
+        if (last is { Outcome: ScheduledJobOutcome.Canceled })
+            last = JobRecord.LastResultOf(job.Runs);
+
         Finding? problem = job switch
         {
             { Problem: { } unreadable } => Found("jobs", job.Name, unreadable, isSevere: false),
