@@ -34,7 +34,7 @@ internal sealed class DashboardBackend
         var recipes = new RecipeViews(scans);
         var searches = new SearchViews(reader, _work, applications, options.ConfigurationPath);
         var znodes = new ZnodeViews(reader, inheritance, _work);
-        var history = new HistoryViews(Client, options.ConfigurationPath);
+        var history = new HistoryViews(Client, applications, options.ConfigurationPath);
         var ensemble = new EnsembleSampler(Client);
         var overview = new OverviewView(Client, new(Client, scans, applications, ensemble, _work), _work);
         Editor = new(Client, options.ConfigurationPath, options.Validate, logger, () =>

@@ -3,9 +3,12 @@ import { h } from './dom.js';
 // Control and formatting characters are invisible, or reorder the text around them. Joiners are kept: emoji and many scripts need them.
 const invisible = /((?![\t\u200c\u200d])[\p{Cc}\p{Cf}\u2028\u2029])/u;
 const invisibleInBlock = /((?!\r?\n|[\t\u200c\u200d])[\p{Cc}\p{Cf}\u2028\u2029])/u;
+
+// In a name, only a single ordinary space between two words is obvious.
+const invisibleInName = /((?![\u200c\u200d ])[\p{Cc}\p{Cf}\p{Z}]|(?<=^|[/: ]) | (?=$|[/: ]))/u;
 const maxMarkers = 500;
 
-const codePoint = character => `U+${character.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
+const codePoint = character => character === ' ' ? '␣' : `U+${character.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
 
 function marked(value, pattern) {
     const parts = value.split(pattern);
@@ -14,10 +17,13 @@ function marked(value, pattern) {
 }
 
 /** Shows stored text on one logical line, isolated from the direction of the text around it. */
-export function text(value, limit = 200) {
+export function text(value, limit = 200, pattern = invisible) {
     const shown = value.length > limit ? `${value.slice(0, limit).toWellFormed()}…` : value;
-    return h('bdi', { dir: 'ltr' }, marked(shown, invisible));
+    return h('bdi', { dir: 'ltr' }, marked(shown, pattern));
 }
+
+/** Shows a name, a path or a key, with markers for the spaces that are easy to miss. */
+export const exact = (value, limit) => text(value, limit, invisibleInName);
 
 /** Shows a stored value with its line breaks. */
 export const block = (value, style) => h('pre', { class: `value ${style}`, tabindex: 0 }, marked(value, invisibleInBlock));

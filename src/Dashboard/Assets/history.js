@@ -1,7 +1,8 @@
 import { readLoaded } from './api.js';
 import { h } from './dom.js';
 import { confirm, note } from './editor.js';
-import { age, count, text } from './format.js';
+import { age, count, exact, text } from './format.js';
+import { link } from './route.js';
 import { badge, breadcrumbs, button, empty, muted, table, title, toast } from './widgets.js';
 
 const kinds = { gap: 'Writes that are not recorded', start: 'Start of the history' };
@@ -13,9 +14,12 @@ export const history = () => ({
     render: (data, { canWrite }) => [
         h('div', { class: 'bar', key: 'bar' }, breadcrumbs('configuration', data.path),
             canWrite && data.revisions.length > 0 && button('Purge', () => purge(data.path), 'caution')),
+        data.nested.length > 0 && h('nav', { class: 'chips', key: 'nested', 'aria-label': 'Other histories' },
+            muted('Each of these roots has its own history:'),
+            data.nested.map(path => h('a', { key: path, href: link('history', { path }) }, exact(path)))),
         data.revisions.length > 0
             ? h('div', { class: 'card', key: 'revisions' }, revisions(data, canWrite))
-            : empty('No history', 'No change to ', h('code', null, text(data.path)), ' is recorded.'),
+            : data.nested.length === 0 && data.scan.isComplete && empty('No history', 'No change to ', h('code', null, exact(data.path)), ' is recorded.'),
     ],
 });
 
@@ -40,7 +44,7 @@ function revisions(data, canWrite) {
 }
 
 const keys = revision => [
-    revision.keys.slice(0, 3).map(key => h('div', null, text(key))),
+    revision.keys.slice(0, 3).map(key => h('div', null, exact(key))),
     revision.keyCount > 3 && muted(`and ${revision.keyCount - 3} more`),
     revision.keyCount === 0 && muted('none'),
 ];

@@ -1,5 +1,5 @@
 import { h } from './dom.js';
-import { count, text } from './format.js';
+import { count, exact, text } from './format.js';
 import { badge, muted, processLabel } from './widgets.js';
 
 const states = [['applied', 'good'], ['rejected', 'bad'], ['unknown', 'warn']];
@@ -18,7 +18,7 @@ export function outcome(status) {
 
 export const counts = status => states.filter(([state]) => status[state] > 0).map(([state, tone]) => badge(`${status[state]} ${state}`, tone));
 
-/** Lists the instances that have not applied a configuration, and the warnings of all instances. */
+/** Lists what the instances did with a configuration, and their warnings. */
 export function instances(status) {
     const more = status.rejected + status.unknown - status.instances.length;
 
@@ -29,6 +29,8 @@ export function instances(status) {
         listed.map(instance => h('p', { class: `note ${instance.state === 'rejected' ? 'bad' : 'warn'}` },
             processLabel(instance), ` (${instance.state}): `, text(instance.reason ?? '', 500))),
         more > 0 && h('p', null, muted(`And ${more} more.`)),
+        status.applied > 0 && h('p', null, muted('Applied by '), status.appliedBy.map((instance, i) => [i > 0 && ', ', processLabel(instance)]),
+            status.applied > status.appliedBy.length && muted(` and ${status.applied - status.appliedBy.length} more`)),
         status.older?.map(line => h('p', { class: 'note bad' }, text(line, 1000))),
         status.undone && h('p', { class: 'consequence' }, 'The change was undone. To store a value before the code that accepts it, use ',
             h('code', null, 'coordination config set --keep-if-rejected'), '.'),
@@ -39,7 +41,7 @@ export function instances(status) {
             h('code', null, text(status.notChecked.join(', '), 500))),
         status.warnings.map(warning => h('p', { class: 'note warn' },
             processLabel(warning), warning.others > 0 && ` and ${count(warning.others, 'other')}`, ': ',
-            !warning.message.includes(warning.key) && [h('code', null, text(warning.key)), ' '], text(warning.message, 500))),
+            !warning.message.includes(warning.key) && [h('code', null, exact(warning.key)), ' '], text(warning.message, 500))),
         status.warningCount > status.warnings.length && h('p', null, muted(`And ${count(status.warningCount - status.warnings.length, 'more warning')}.`)),
     ];
 }

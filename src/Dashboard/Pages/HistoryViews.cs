@@ -9,17 +9,29 @@ using Microsoft.AspNetCore.Http;
 namespace Coordination.Dashboard;
 
 /// <summary>Builds the views that list a configuration's revisions and preview a rollback to one of them.</summary>
-internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configurationPath)
+internal sealed class HistoryViews(ICoordinationClient client, ApplicationScans applications, ZnodePath configurationPath)
 {
     private const int MaxChanges = 500;
 
     public async Task<JsonObject?> HistoryAsync(ViewRequest request, CancellationToken cancellationToken)
     {
-        ConfigurationWriter writer = await WriterAsync(request, cancellationToken);
+        ZnodePath page = PageOf(request);
+        if (await applications.Under(page).GetAsync(cancellationToken) is not { } chroots)
+            return null;
+
+        // A page also lists the keys of the roots under it, and each of those has its own history.
+        SortedSet<ZnodePath> nested = await RootStatus.FindHistoriesUnderAsync(client, page, chroots.Items, cancellationToken);
+        ConfigurationTarget? shown = await ConfigurationTarget.FindAsync(client, page, user: "", cancellationToken);
+        if (shown is null && nested.Count <= 1)
+            shown = await ConfigurationTarget.OfPageAsync(client, nested.FirstOrDefault(page), user: "", cancellationToken);
+        ZnodePath root = shown?.Writer.Root ?? page;
+        IReadOnlyList<ConfigurationRevision> revisions = shown is null ? [] : await shown.Writer.GetHistoryAsync(cancellationToken);
         return new()
         {
-            ["path"] = writer.Root.Value,
-            ["revisions"] = ViewJson.List((await writer.GetHistoryAsync(cancellationToken)).Select(static revision => new JsonObject
+            ["path"] = root.Value,
+            ["scan"] = ViewJson.Progress(chroots),
+            ["nested"] = ViewJson.List(nested.Where(other => other != root).Select(static other => (JsonNode)other.Value)),
+            ["revisions"] = ViewJson.List(revisions.Select(static revision => new JsonObject
             {
                 ["number"] = revision.Number,
                 ["kind"] = revision.Kind.ToString().ToLowerInvariant(),
@@ -37,7 +49,8 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
         if (!long.TryParse(request.Item, NumberStyles.None, CultureInfo.InvariantCulture, out long revision))
             throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The revision must be a number.");
 
-        ConfigurationPlan plan = await (await WriterAsync(request, cancellationToken)).PlanRollbackAsync(revision, force: true, cancellationToken);
+        ConfigurationTarget target = await ConfigurationTarget.OfPageAsync(client, PageOf(request), user: "", cancellationToken);
+        ConfigurationPlan plan = await target.Writer.PlanRollbackAsync(revision, force: true, cancellationToken);
         ConfigurationKeyChange[] changes = [.. plan.Changes.SelectMany(Expand)];
         return new()
         {
@@ -62,7 +75,5 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
     private static string Line(string key, string? value, bool reveal) =>
         $"{ViewJson.Clip(key)} = {(value is null ? "(null)" : !reveal && Secrets.MayBeSecret(key, value) ? "(hidden)" : ViewJson.Clip(value))}";
 
-    private async Task<ConfigurationWriter> WriterAsync(ViewRequest request, CancellationToken cancellationToken) =>
-        (await ConfigurationTarget.OfPageAsync(
-            client, request.Path ?? ApplicationMap.Join(request.App, configurationPath), user: "", cancellationToken)).Writer;
+    private ZnodePath PageOf(ViewRequest request) => request.Path ?? ApplicationMap.Join(request.App, configurationPath);
 }

@@ -8,7 +8,7 @@ internal static class RolloutJson
 {
     private const int MaxListed = 10;
 
-    /// <summary>Counts the instances in each state, and lists a limited number of those that have not applied the configuration.</summary>
+    /// <summary>Counts the instances in each state, and lists a limited number of them.</summary>
     public static JsonObject ToJson(this RootStatus status) => new()
     {
         ["root"] = status.Root.Value,
@@ -28,6 +28,9 @@ internal static class RolloutJson
                 ["state"] = instance.State == RolloutState.Rejected ? "rejected" : "unknown",
                 ["reason"] = instance.Reason,
             })),
+        ["appliedBy"] = ViewJson.List(status.Instances.Where(static instance => instance.State == RolloutState.Applied)
+            .Take(MaxListed)
+            .Select(static instance => new JsonObject { ["application"] = instance.Application, ["identity"] = IdentityOf(instance) })),
         ["notChecked"] = ViewJson.List(status.Instances
             .SelectMany(static instance => RootStatus.NotCheckedIn(instance).Except(instance.DeletedKeys, StringComparer.OrdinalIgnoreCase))
             .Distinct(StringComparer.OrdinalIgnoreCase)

@@ -55,6 +55,17 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
         return roots;
     }
 
+    /// <summary>Lists the roots under a path that have a history, in the given chroots, which are at or under the path, or above them.</summary>
+    public static async Task<SortedSet<ZnodePath>> FindHistoriesUnderAsync(
+        ICoordinationClient client, ZnodePath path, IEnumerable<ZnodePath> chroots, CancellationToken cancellationToken)
+    {
+        SortedSet<ZnodePath> roots = [];
+        foreach (ZnodePath chroot in chroots)
+            roots.UnionWith((await ConfigurationLocator.FindHistoriesAsync(client, chroot, cancellationToken)).Select(static entry => entry.Root));
+        roots.RemoveWhere(root => path.IsAtOrBelow(root));
+        return roots;
+    }
+
     public static async Task<RootStatus> ReadAsync(ZnodePath root, Func<Task<IReadOnlyList<ConfigurationInstance>>> read)
     {
         try
