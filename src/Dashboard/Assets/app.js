@@ -144,5 +144,18 @@ document.addEventListener('keydown', event => {
     event.preventDefault();
     heading.querySelector('input')?.focus();
 });
+
+// After the first click on a button, another control can be under the pointer, such as the one that reverses the action.
+let beganOnButton = false;
+for (const type of ['mousedown', 'click']) {
+    addEventListener(type, event => {
+        if (event.detail <= 1) {
+            beganOnButton = Boolean(event.target.closest('button'));
+        } else if (beganOnButton) {
+            event.preventDefault();
+            event.stopPropagation();
+        }
+    }, { capture: true });
+}
 document.getElementById('skip').onclick = () => main.focus();
 navigate();

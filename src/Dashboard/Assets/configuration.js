@@ -1,7 +1,7 @@
 import { applications } from './applications.js';
 import { h } from './dom.js';
 import { create, edit, reveal } from './editor.js';
-import { age, size, text } from './format.js';
+import { age, exact, size, text } from './format.js';
 import { counts, instances } from './rollout.js';
 import { link } from './route.js';
 import { badge, breadcrumbs, button, filter, muted, nothing, pager, summary, table, title } from './widgets.js';
@@ -17,20 +17,20 @@ export const configuration = ({ app, path }) => ({
                 canWrite && button('Add key', () => create(data.path, true)))),
         !app && !path && applications().length > 0 && h('nav', { class: 'chips', key: 'applications', 'aria-label': 'Other configurations' },
             muted('Each application has its own:'),
-            applications().map(item => h('a', { key: item.root, href: link('configuration', { app: item.root }) }, text(item.name, 40)))),
+            applications().map(item => h('a', { key: item.root, href: link('configuration', { app: item.root }) }, exact(item.name, 40)))),
         data.roots.length > 0 && h('div', { class: 'card roots', key: 'roots' }, data.roots.map(root)),
         data.sections.length > 0 && h('nav', { class: 'chips', key: 'sections', 'aria-label': 'Sections' }, data.sections.map(path =>
-            h('a', { key: path, href: link('configuration', { path }) }, text(path.slice(path.lastIndexOf('/') + 1), 40)))),
+            h('a', { key: path, href: link('configuration', { path }) }, exact(path.slice(path.lastIndexOf('/') + 1), 40)))),
         summary(data.keys.total, 'key', data.scan),
         data.keys.total > 0
             ? h('div', { class: 'card', key: 'keys' }, keys(data, canWrite))
-            : nothing(data.scan, 'No keys', 'Nothing under ', h('code', null, text(data.path)), ' matches.'),
+            : nothing(data.scan, 'No keys', 'Nothing under ', h('code', null, exact(data.path)), ' matches.'),
         pager(data.keys),
     ],
 });
 
 const root = status => h('section', { key: status.root, 'aria-label': `Instances of ${status.root}` },
-    h('p', { class: 'summary' }, h('a', { class: 'name', href: link('configuration', { path: status.root }) }, text(status.root)), counts(status)),
+    h('p', { class: 'summary' }, h('a', { class: 'name', href: link('configuration', { path: status.root }) }, exact(status.root)), counts(status)),
     instances(status));
 
 function keys(data, canWrite) {
@@ -38,7 +38,7 @@ function keys(data, canWrite) {
     return table('Keys', columns, data.keys.items.map(item => ({
         key: JSON.stringify([item.path, item.extraKey]),
         cells: [
-            h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.key)),
+            h('a', { class: 'name', href: link('znodes', { path: item.path }) }, exact(item.key)),
             preview(item),
             item.version,
             age(item.modified, ' ago'),

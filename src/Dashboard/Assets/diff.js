@@ -4,7 +4,9 @@ import { count, text } from './format.js';
 const context = 3;
 const maxCells = 4_000_000;
 
-/** Returns [sign, line] pairs. Where the changed part is too large for a table of common subsequences, it is shown as replaced. */
+const signed = (sign, lines) => lines.map(line => [sign, line]);
+
+/** Returns [sign, line] pairs. */
 function compare(before, after) {
     let start = 0;
     let end = 0;
@@ -13,9 +15,17 @@ function compare(before, after) {
     while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end++;
     const a = before.slice(start, before.length - end);
     const b = after.slice(start, after.length - end);
-    const signed = (sign, lines) => lines.map(line => [sign, line]);
-    const middle = (a.length + 1) * (b.length + 1) > maxCells ? signed('-', a).concat(signed('+', b)) : align(a, b);
+    const middle = (a.length + 1) * (b.length + 1) > maxCells ? divide(a, b) : align(a, b);
     return signed(' ', before.slice(0, start)).concat(middle, signed(' ', before.slice(before.length - end)));
+}
+
+/** Splits texts that are too large for a table of common subsequences at a line that each has once. Without one, all lines count as replaced. */
+function divide(a, b) {
+    const [inA, inB] = [a, b].map(lines => lines.reduce((places, line, i) => places.set(line, places.has(line) ? -1 : i), new Map()));
+    const unique = a.filter(line => inA.get(line) >= 0 && inB.get(line) >= 0);
+    if (unique.length === 0) return signed('-', a).concat(signed('+', b));
+    const [i, j] = [inA, inB].map(places => places.get(unique[unique.length >> 1]));
+    return compare(a.slice(0, i), b.slice(0, j)).concat(compare(a.slice(i), b.slice(j)));
 }
 
 function align(a, b) {
@@ -36,6 +46,28 @@ function align(a, b) {
         if (!isRemoved) j++;
     }
     return lines;
+}
+
+/** A text area reports every line break as \n. This gives each line of its text the ending that the line had in the original. */
+export function withLineEndings(original, edited) {
+    if (!original.includes('\r')) return edited;
+    const endings = original.match(/\r\n?|\n/g);
+    const usual = endings.every(ending => ending === '\r\n') ? '\r\n' : '\n';
+    const parts = [];
+    let replaced = 0;
+    let next = 0;
+    for (const [sign, line] of compare(original.split(/\r\n?|\n/), edited.split('\n'))) {
+        if (sign === '-') {
+            next++;
+            continue;
+        }
+        if (sign === ' ') replaced = next++;
+
+        // A changed line takes the ending of the line that it replaces. After a lone \r, an empty line's \n would join that break.
+        const ending = (replaced < next ? endings[replaced++] : null) ?? usual;
+        parts.push(line, line === '' && ending === '\n' && parts.at(-1) === '\r' ? '\r\n' : ending);
+    }
+    return parts.slice(0, -1).join('');
 }
 
 /** Shows the changed lines between two texts with their context. Null means that the znode does not exist. */

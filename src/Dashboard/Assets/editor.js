@@ -1,8 +1,8 @@
 // The dialogs that change znodes. They are outside the live content, so an update never touches an edit in progress.
 import { readLoaded, write } from './api.js';
-import { diff } from './diff.js';
+import { diff, withLineEndings } from './diff.js';
 import { h, update } from './dom.js';
-import { block, child, text } from './format.js';
+import { block, child, exact, text } from './format.js';
 import { instances, needsAttention, outcome } from './rollout.js';
 import { link } from './route.js';
 import { button, muted, toast } from './widgets.js';
@@ -13,11 +13,25 @@ export const note = (tone, message) => h('p', { class: `note ${tone}` }, text(me
 
 export function openDialog(title, path, ...content) {
     const dialog = h('dialog', { 'aria-labelledby': 'dialog-title', onclose: () => dialog.remove() },
-        h('h2', { id: 'dialog-title' }, title, ' ', h('code', null, text(path))), content);
+        h('h2', { id: 'dialog-title' }, title, ' ', h('code', null, exact(path))), content);
     document.body.append(dialog);
     dialog.showModal();
     return dialog;
 }
+
+/** Returns the click handler of a dialog's button that writes. The button is disabled while it waits, and works again after a failure. */
+export const sending = (notes, act) => async ({ currentTarget: sender }) => {
+    sender.disabled = true;
+    update(notes);
+    try {
+        await act();
+    } catch (error) {
+        if (!notes.isConnected) return toast(error.message);
+        update(notes, note('bad', error.message));
+        sender.disabled = false;
+        sender.focus();
+    }
+};
 
 /** Closes the dialog of a write. A rejection or a warning stays on the screen until the viewer closes it. */
 export function finish(dialog, message, { root, revision, rollout, warning }) {
@@ -27,15 +41,9 @@ export function finish(dialog, message, { root, revision, rollout, warning }) {
     if (!warning && !(rollout && needsAttention(rollout))) return;
     const close = () => report.close();
     const notes = h('div', { role: 'alert' });
-    const undo = event => {
-        event.target.disabled = true;
 
-        // Without its revision, the undo is not offered for undoing in turn.
-        write('undo', { path: root, revision }).then(reply => finish(report, 'Undone.', { ...reply, revision: null }), error => {
-            event.target.disabled = false;
-            update(notes, note('bad', error.message));
-        });
-    };
+    // Without its revision, the undo is not offered for undoing in turn.
+    const undo = sending(notes, async () => finish(report, 'Undone.', { ...await write('undo', { path: root, revision }), revision: null }));
     const isRejected = rollout?.rejected > 0 && !rollout.change;
     const report = openDialog(isRejected ? 'Rejected change to' : 'Changed', root,
         rollout && [h('p', null, outcome(rollout)), instances(rollout)], warning && note('warn', warning), notes,
@@ -46,13 +54,7 @@ export function finish(dialog, message, { root, revision, rollout, warning }) {
 /** Shows a dialog whose button sends one write. Without an action, it can only be closed. */
 export function confirm(heading, path, content, action) {
     const notes = h('div', { role: 'alert' });
-    const send = event => {
-        event.target.disabled = true;
-        write(action.name, action.body).then(reply => finish(dialog, action.done, reply), error => {
-            event.target.disabled = false;
-            update(notes, note('bad', error.message));
-        });
-    };
+    const send = sending(notes, async () => finish(dialog, action.done, await write(action.name, action.body)));
     const cancel = button(action ? 'Cancel' : 'Close', () => dialog.close());
     const dialog = openDialog(heading, path, content, notes, h('footer', null, cancel, action && button(action.label, send, 'danger')));
     cancel.focus();
@@ -86,12 +88,10 @@ export const create = (parent, isKey) => new Editor(parent, null, { page: isKey 
 
 export function remove(path, value, onDeleted) {
     const notes = h('div', { role: 'alert' });
-    const send = () => write('delete', { path, version: value.version, created: value.created }).then(
-        reply => {
-            finish(dialog, 'Deleted.', reply);
-            onDeleted();
-        },
-        error => update(notes, note('bad', error.message)));
+    const send = sending(notes, async () => {
+        finish(dialog, 'Deleted.', await write('delete', { path, version: value.version, created: value.created }));
+        onDeleted();
+    });
     const cancel = button('Cancel', () => dialog.close());
     const dialog = openDialog('Delete', path,
         h('p', null, 'You cannot undo this.'),
@@ -143,22 +143,18 @@ class Editor {
     }
 
     #target() {
-        const name = this.#name.value.trim();
+        const name = this.#name.value;
         return this.#base ? this.#path : name && (this.#page ? this.#path : child(this.#path, name));
     }
 
     #change() {
-        // A text area reports every line break as \n.
-        const original = this.#base?.text ?? '';
-        const usesCrLf = original.includes('\r\n') && !/(?<!\r)\n/.test(original);
-        const value = usesCrLf ? this.#text.value.replaceAll('\n', '\r\n') : this.#text.value;
         return {
             path: this.#target(),
-            text: value,
+            text: withLineEndings(this.#base?.text ?? '', this.#text.value),
             version: this.#base?.version,
             created: this.#base?.created,
             page: this.#page,
-            key: this.#page && !this.#base ? this.#name.value.trim() : this.#key,
+            key: this.#page && !this.#base ? this.#name.value : this.#key,
             message: this.#message.value.trim() || null,
         };
     }
@@ -194,7 +190,7 @@ class Editor {
 
     #showReview() {
         const change = this.#change();
-        const code = value => h('code', null, text(value));
+        const code = value => h('code', null, exact(value));
         const intro = this.#base ? 'Review the changes before you save them.'
             : this.#destination ? ['This adds ', code(this.#destination.key), ' for applications that load ', code(this.#destination.root), '.']
             : ['This creates ', code(change.path), '.'];

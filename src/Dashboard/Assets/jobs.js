@@ -1,23 +1,27 @@
 import { write } from './api.js';
 import { ownerOf } from './applications.js';
 import { h } from './dom.js';
-import { note, openDialog } from './editor.js';
-import { age, count, duration, text } from './format.js';
+import { note, openDialog, sending } from './editor.js';
+import { age, count, duration, exact, text } from './format.js';
 import { link } from './route.js';
 import { badge, button, filter, muted, nothing, pager, processLabel, summary, table, title, toast } from './widgets.js';
 
-const tones = { Running: 'info', Succeeded: 'good', Failed: 'bad', Abandoned: 'bad', Interrupted: 'warn', Lost: 'warn' };
+const tones = { Running: 'info', Succeeded: 'good', Failed: 'bad', Abandoned: 'bad', Interrupted: 'warn', Lost: 'warn', Canceled: '' };
+const doubleTap = 500;
+
+/** The paths of the jobs that are being paused or resumed. */
+const switching = new Set();
 
 export const jobs = ({ item }) => ({
     source: 'jobs',
     heading: () => item
-        ? title(text(item), 'The last ten attempts of this job.')
+        ? title(exact(item), 'The last ten attempts of this job.')
         : title('Jobs', 'Scheduled jobs with their last and next run.', filter('Filter jobs')),
     render: ({ root, scan, problem, list }, { canWrite, now }) => [
         !item && summary(list.total, 'job', scan),
         problem && note('warn', problem),
         list.total === 0
-            && nothing(scan, 'No jobs found', 'A job appears here once an application has registered it under ', h('code', null, text(root)), '.'),
+            && nothing(scan, 'No jobs found', 'A job appears here once an application has registered it under ', h('code', null, exact(root)), '.'),
         h('div', { class: 'stack', key: 'jobs' }, list.items.map(job => card(job, root, canWrite, now))),
         pager(list),
     ],
@@ -26,7 +30,7 @@ export const jobs = ({ item }) => ({
 function card(job, root, canWrite, now) {
     return h('section', { class: 'card', key: job.path },
         h('header', null,
-            h('h2', null, h('a', { href: link('jobs', { item: job.name, path: job.path }) }, text(job.name)),
+            h('h2', null, h('a', { href: link('jobs', { item: job.name, path: job.path }) }, exact(job.name)),
                 job.path !== `${root}/${job.name}` && [' ', muted(text(ownerOf(job.path) ?? job.path))]),
             !job.problem && h('div', { class: 'tools' },
                 job.isPaused && badge('Paused', 'warn'),
@@ -69,10 +73,25 @@ const isUnfinished = job => ['Running', 'Interrupted', 'Lost'].includes(job.runs
 const actions = job => [
     (isUnfinished(job) || job.isTriggered || job.pending.length > 0) && button('Cancel run', () => confirmCancel(job)),
     button('Run now', () => confirmRun(job)),
-    job.isPaused
-        ? button('Resume job', () => send('resume', job, 'Resumed.').catch(error => toast(error.message)))
-        : button('Pause job', () => send('pause', job, 'Paused.').catch(error => toast(error.message))),
+    job.isPaused ? toggle(job, 'Resume job', 'resume', 'Resumed.') : toggle(job, 'Pause job', 'pause', 'Paused.'),
 ];
+
+/** The opposite button takes this one's place. It is disabled at first, because a touch screen can report a double tap as two single clicks. */
+function toggle(job, label, action, done) {
+    const onclick = async ({ currentTarget: sender }) => {
+        switching.add(job.path);
+        sender.disabled = true;
+        try {
+            await send(action, job, done);
+            setTimeout(() => switching.delete(job.path), doubleTap);
+        } catch (error) {
+            toast(error.message);
+            switching.delete(job.path);
+            sender.disabled = false;
+        }
+    };
+    return Object.assign(button(label, onclick), { disabled: switching.has(job.path) });
+}
 
 async function send(action, job, done, fields) {
     const { instances } = await write(`jobs/${action}`, { path: job.path, ...fields });
@@ -93,10 +112,7 @@ const confirmCancel = job => ask(job, 'Stop', 'Stop run',
 /** Starting or canceling a run cannot be undone, so one stray click must not do it. */
 function ask(job, heading, label, explanation, act) {
     const notes = h('div', { role: 'alert' });
-    const confirm = event => {
-        event.target.disabled = true;
-        act().then(() => dialog.close(), error => notes.replaceChildren(note('bad', error.message)));
-    };
+    const confirm = sending(notes, () => act().then(() => dialog.close()));
     const close = button('Close', () => dialog.close());
     const dialog = openDialog(heading, ownerOf(job.path) ? job.path : job.name, h('p', null, explanation), notes,
         h('footer', null, close, button(label, confirm, 'danger')));

@@ -1,7 +1,7 @@
 import { write } from './api.js';
 import { h, update } from './dom.js';
-import { confirm, note, openDialog } from './editor.js';
-import { age, count, number, text } from './format.js';
+import { confirm, note, openDialog, sending } from './editor.js';
+import { age, count, exact, number, text } from './format.js';
 import { amended, link } from './route.js';
 import { badge, button, filter, muted, nothing, pager, processLabel, summary, table, title, toast } from './widgets.js';
 
@@ -24,7 +24,7 @@ const electionWords = {
 const view = words => ({ path, sort }) => ({
     source: words.page,
     heading: () => path
-        ? title(text(path), ['The queue of this ', words.noun, '. ', h('a', { href: link('znodes', { path }) }, 'Show its znodes')])
+        ? title(exact(path), ['The queue of this ', words.noun, '. ', h('a', { href: link('znodes', { path }) }, 'Show its znodes')])
         : title(words.title, [words.description, words.advice && ` ${words.advice}`], filter(`Filter by path or ${words.member}`)),
     render: ({ scan, list, failures, deadlocks, partitioners }, { canWrite }) => [
         failures.length > 0 && failing(failures),
@@ -51,7 +51,7 @@ const failing = failures => h('section', { class: 'card', key: 'failures' },
     table('Failures', [['Election', 'w35'], ['Instance', 'w20'], ['Exception'], ['Duration', 'number w12']], failures.map(failure => ({
         key: `${failure.path} ${failure.identity}`,
         cells: [
-            h('a', { class: 'name', href: link('elections', { path: failure.path }) }, text(failure.path)),
+            h('a', { class: 'name', href: link('elections', { path: failure.path }) }, exact(failure.path)),
             processLabel(failure),
             [badge('Failing', 'dot bad'), ' ', h('code', null, text(failure.exception))],
             age(failure.since),
@@ -59,7 +59,7 @@ const failing = failures => h('section', { class: 'card', key: 'failures' },
     }))));
 
 const grouped = partitioners => h('div', { class: 'card', key: 'partitioners' }, partitioners.map(({ path, locks }) =>
-    h('p', { key: path }, h('a', { class: 'name', href: link('partitions', { path }) }, text(path)), ` has ${count(locks, 'partition lock')}.`)));
+    h('p', { key: path }, h('a', { class: 'name', href: link('partitions', { path }) }, exact(path)), ` has ${count(locks, 'partition lock')}.`)));
 
 const asked = contender => contender.isAsked && [' ', badge('asked to release', 'warn')];
 
@@ -90,20 +90,13 @@ const breakLock = (holder, lock) => holder.canBreak && h('button', {
 
 function confirmHandover(leader, election) {
     const notes = h('div', { role: 'alert' });
-    const send = async ({ target }) => {
-        target.disabled = true;
+    const send = sending(notes, async () => {
         update(notes, note('info', 'Waiting for the new leader.'));
-        try {
-            const reply = await write('handover', { path: leader.path, created: leader.token });
-            dialog.close();
-            toast(`The new leader is ${reply.leader}. ${reply.warning ?? ''}`.trim());
-            dispatchEvent(new Event('written'));
-        } catch (error) {
-            target.disabled = false;
-            if (dialog.open) update(notes, note('bad', error.message));
-            else toast(error.message);
-        }
-    };
+        const reply = await write('handover', { path: leader.path, created: leader.token });
+        dialog.close();
+        toast(`The new leader is ${reply.leader}. ${reply.warning ?? ''}`.trim());
+        dispatchEvent(new Event('written'));
+    });
     const close = button('Close', () => dialog.close());
     const dialog = openDialog('Hand over', election,
         h('p', null, 'This asks ', processLabel(leader), ' to finish its work and resign. The next participant in line takes over.'), notes,
@@ -137,7 +130,7 @@ function overview(list, words, canWrite) {
         return {
             key: `${item.kind} ${item.naming} ${item.path}`,
             cells: [
-                [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, text(item.path)), labels(item, words)],
+                [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, exact(item.path)), labels(item, words)],
                 [lines(item.holders, holder => [
                     h('span', { class: 'holder' }, processLabel(holder), mode(holder), asked(holder)),
                     item.holderCount === 1 && details(holder),

@@ -1,6 +1,6 @@
 import { ownerOf } from './applications.js';
 import { h } from './dom.js';
-import { age, count, number, text } from './format.js';
+import { age, count, exact, number, text } from './format.js';
 import { link } from './route.js';
 import { badge, muted, table, title } from './widgets.js';
 
@@ -35,7 +35,9 @@ const toneOf = found => found.some(problem => problem.isSevere) ? 'bad' : 'warn'
 
 /** Good news needs every check to have finished. */
 function verdict(areas, total) {
+    const suspicion = areas.find(area => area.suspicion)?.suspicion;
     const [label, tone] = total > 0 ? [`${count(total, 'problem')} found`, toneOf(areas.flatMap(area => area.problems))]
+        : suspicion ? [suspicion, 'warn']
         : !areas.every(area => area.isChecked) ? ['Not everything has been checked', '']
         : areas.some(area => area.note && area.name === 'ensemble') ? ['Some servers could not be checked', 'warn']
         : areas.some(area => area.note) ? ['Some znodes could not be checked', 'warn']
@@ -45,6 +47,7 @@ function verdict(areas, total) {
 
 function tile(area, connected) {
     const [label, tone] = area.total > 0 ? [count(area.total, 'problem'), toneOf(area.problems)]
+        : area.suspicion ? [area.suspicion, 'warn']
         : area.isChecked && area.note ? ['Partly checked', 'warn']
         : area.isChecked ? ['OK', 'good']
         : area.error || !connected ? ['Not checked', 'warn'] : ['Checking', ''];
@@ -59,7 +62,7 @@ const problems = areas => table('Problems', [['Subject', 'w30'], ['Area', 'w15']
     areas.flatMap(area => area.problems.map(problem => ({ area, ...problem }))).sort((a, b) => b.isSevere - a.isSevere).map(problem => ({
         key: JSON.stringify([problem.area.name, problem.path ?? problem.text, problem.subject]),
         cells: [
-            [h('a', { class: 'name', href: link(problem.area.name, { path: problem.path, item: problem.item }) }, text(problem.subject)),
+            [h('a', { class: 'name', href: link(problem.area.name, { path: problem.path, item: problem.item }) }, exact(problem.subject)),
                 ownerOf(problem.path) && h('div', null, muted(text(ownerOf(problem.path))))],
             badge(names[problem.area.name], `dot ${toneOf([problem])}`),
             text(problem.text, 500),

@@ -1,6 +1,6 @@
 import { h } from './dom.js';
 import { note } from './editor.js';
-import { age, number, text } from './format.js';
+import { age, exact, number, text } from './format.js';
 import { current, link } from './route.js';
 import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
 
@@ -9,7 +9,7 @@ const tones = { Running: 'good', Failing: 'bad', Waiting: 'info', Unowned: 'info
 export const partitions = ({ path }) => ({
     source: 'partitions',
     heading: () => path
-        ? title(text(path), 'All partitions, with the failing ones first.', filter('Filter by partition or owner'))
+        ? title(exact(path), 'All partitions, with the failing ones first.', filter('Filter by partition or owner'))
         : title('Partitions', "Each instance's share, and the partitions that fail, wait or have no owner.", filter('Filter by path, partition or owner')),
     render: ({ scan, list }) => [
         summary(list.total, 'partitioner', scan),
@@ -25,7 +25,7 @@ function card(item, isOpen) {
     const href = link('partitions', { path: item.path });
     const more = item.partitions.total - item.partitions.items.length;
     return h('section', { class: 'card', key: item.path },
-        h('header', null, h('h2', null, h('a', { href }, text(item.path))), muted(item.summary)),
+        h('header', null, h('h2', null, h('a', { href }, exact(item.path))), muted(item.summary)),
         item.warning && note('warn', item.warning),
         item.note && note('info', item.note),
         item.instances.length > 0 && instances(item.instances),
@@ -51,7 +51,7 @@ function detail({ state, next, exception }) {
 const rows = items => table('Partitions', [['Partition', 'w25'], ['State'], ['Owner', 'w20'], ['Duration', 'number w12']], items.map(partition => ({
     key: partition.name,
     cells: [
-        partition.lock ? h('a', { href: link('locks', { path: partition.lock }) }, text(partition.name)) : text(partition.name),
+        partition.lock ? h('a', { href: link('locks', { path: partition.lock }) }, exact(partition.name)) : exact(partition.name),
         [badge(partition.state === 'Unowned' ? 'No owner' : partition.state, `dot ${tones[partition.state] ?? ''}`), ' ', detail(partition)],
         partition.owner == null ? '–' : processLabel({ identity: partition.owner }),
         age(partition.since),

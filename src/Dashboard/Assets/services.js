@@ -1,17 +1,17 @@
 import { h } from './dom.js';
-import { age, number, text } from './format.js';
+import { age, exact, number, text } from './format.js';
 import { link } from './route.js';
 import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
 
 export const services = ({ path }) => ({
     source: 'services',
     heading: () => path
-        ? title(text(path), 'The instances of this service.')
+        ? title(exact(path), 'The instances of this service.')
         : title('Services', 'The registered instances that callers can choose from.', filter('Filter services')),
     render: ({ scan, root, searchStopped, list }) => [
         summary(list.total, path ? 'instance' : 'service', scan),
         searchStopped && h('p', { class: 'muted', key: 'stopped' },
-            'The tree is too large to search completely. Services outside ', h('code', null, text(root)), ' may be missing.'),
+            'The tree is too large to search completely. Services outside ', h('code', null, exact(root)), ' may be missing.'),
         list.total === 0 && nothing(scan, 'No services found', 'A service appears here while it has a registered instance.'),
         path
             ? list.total > 0 && h('div', { class: 'card', key: 'instances' }, instances(list.items))
@@ -21,10 +21,10 @@ export const services = ({ path }) => ({
 });
 
 function service(item, root) {
-    const place = item.isShared ? badge('Shared with all applications', 'info') : item.path !== `${root}/${item.name}` && muted(text(item.path));
+    const place = item.isShared ? badge('Shared with all applications', 'info') : item.path !== `${root}/${item.name}` && muted(exact(item.path));
     const tone = item.available === item.total ? 'good' : item.available > 0 ? 'warn' : 'bad';
     return h('section', { class: 'card', key: item.path },
-        h('header', null, h('h2', null, text(item.name)), place,
+        h('header', null, h('h2', null, exact(item.name)), place,
             badge(`${number(item.available)} of ${number(item.total)} available`, tone)),
         instances(item.instances),
         item.total > item.instances.length

@@ -1,5 +1,5 @@
 import { h } from './dom.js';
-import { count, number, text } from './format.js';
+import { count, exact, number, text } from './format.js';
 import { amended, current, link } from './route.js';
 
 export const badge = (label, tone = '') => h('span', { class: `badge ${tone}` }, label);
@@ -74,7 +74,7 @@ export function breadcrumbs(page, path) {
         names.map((name, i) => [
             muted('/'),
             h('a', { href: link(page, { path: `/${names.slice(0, i + 1).join('/')}` }), 'aria-current': i === names.length - 1 && 'location' },
-                text(name)),
+                exact(name)),
         ]));
 }
 

@@ -1,6 +1,6 @@
 import { h } from './dom.js';
 import { create, edit, remove } from './editor.js';
-import { age, block, child, number, size, text } from './format.js';
+import { age, block, child, exact, number, size, text } from './format.js';
 import { link } from './route.js';
 import { badge, breadcrumbs, button, empty, filter, muted, nothing, pager, summary, table, title } from './widgets.js';
 
@@ -24,7 +24,7 @@ export const search = parameters => ({
         data.results.total > 0
             ? h('div', { class: 'card', key: 'results' }, table('Results', [['Path'], ['Found in', 'w15']], data.results.items.map(item => ({
                 key: item.path,
-                cells: [h('a', { class: 'name', href: link('znodes', { path: item.path }) }, text(item.path, 400)), badge(item.foundIn)],
+                cells: [h('a', { class: 'name', href: link('znodes', { path: item.path }) }, exact(item.path, 400)), badge(item.foundIn)],
             }))))
             : nothing(data.scan, 'No results', 'No znode under this path matches.'),
         pager(data.results),
@@ -45,7 +45,7 @@ function searchForm({ path, text: words = '', values }) {
 
 function cards(data, canWrite) {
     if (data.isDenied) return empty('No permission', 'The ACL of this znode does not permit the dashboard to read it.');
-    if (!data.stat) return empty('No such znode', h('code', null, text(data.path)), ' does not exist. It will appear here if it is created.');
+    if (!data.stat) return empty('No such znode', h('code', null, exact(data.path)), ' does not exist. It will appear here if it is created.');
     const hasChildren = data.stat.children > 0;
     return h('div', { class: 'split', key: 'znode' },
         hasChildren && children(data),
@@ -57,7 +57,7 @@ function children(data) {
     const rows = data.children.items.map(item => ({
         key: item.name,
         cells: [
-            [h('a', { class: 'name', href: link('znodes', { path: child(data.path, item.name) }) }, text(item.name)),
+            [h('a', { class: 'name', href: link('znodes', { path: child(data.path, item.name) }) }, exact(item.name)),
                 item.isEphemeral && [' ', badge('ephemeral', 'info')]],
             number(item.children),
             item.size == null ? '–' : size(item.size),
@@ -86,7 +86,7 @@ function value({ path, stat, value }, canWrite) {
 const entries = acl => acl?.map(entry => h('div', null, h('code', null, text(entry.identity)), ' ', muted(entry.permissions))) ?? muted('No permission');
 
 const inherited = ({ path, acl, notEnforcedBy, unanswered }) => [
-    h('div', null, 'From ', h('a', { href: link('znodes', { path }) }, text(path))),
+    h('div', null, 'From ', h('a', { href: link('znodes', { path }) }, exact(path))),
     entries(acl),
     notEnforcedBy.length > 0 && h('p', { class: 'note warn' },
         'Inherited ACLs are not enforced, or not reported, by ', text(notEnforcedBy.join(', ')), '. Without them, this znode is open to every client.'),

@@ -22,6 +22,7 @@ internal static class ValueCheck
             text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _)),
         ("a URL", static text => text.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(text, UriKind.Absolute, out _)),
         ("a JSON array", static text => KindOf(text) == JsonValueKind.Array),
+        ("a JSON object", static text => KindOf(text) == JsonValueKind.Object),
     ];
 
     /// <summary>Whether text looks like a JSON object, as opposed to a template such as <c>{0} items</c>.</summary>
@@ -46,7 +47,7 @@ internal static class ValueCheck
         List<string> warnings = [];
         if (LostType(before, after) is { } type)
             warnings.Add($"The current value is {type}, and the new value is not.");
-        if (before is not null && LooksLikeDocument(before) && KindOf(before) == JsonValueKind.Undefined && KindOf(after) == JsonValueKind.Undefined)
+        if (IsBrokenDocument(after) || (IsBrokenDocument(before ?? "") && KindOf(after) == JsonValueKind.Undefined))
             warnings.Add("The value is not valid JSON.");
         if (after.Trim() is var trimmed && trimmed.Length < after.Length && !trimmed.Contains('\n', StringComparison.Ordinal))
             warnings.Add("The value starts or ends with a space or a line break.");
@@ -65,6 +66,8 @@ internal static class ValueCheck
 
     private static string? LostType(string? before, string after) =>
         before is not null && Array.Find(Types, type => type.Matches(before)) is { Name: not null } known && !known.Matches(after) ? known.Name : null;
+
+    private static bool IsBrokenDocument(string text) => LooksLikeDocument(text) && KindOf(text) == JsonValueKind.Undefined;
 
     private static string? DocumentError(ZnodePath path, string text) => Parse(path, text).Error;
 

@@ -47,7 +47,8 @@ internal sealed class ZnodeEditor(
         var value = StoredValue.From(znode?.Data ?? ReadOnlyMemory<byte>.Empty);
         RequestRoom.Require(value.Encode(text).Length, client.MaxRequestSize, change.Path);
         string? before = znode is null ? null : value.Text;
-        return new() { ["error"] = FindError(change.Path, before, text), ["warnings"] = Warnings(before, text) };
+        string? error = await FindErrorAsync(change, before, text, cancellationToken);
+        return new() { ["error"] = error, ["warnings"] = error is null ? Warnings(before, text) : [] };
     }
 
     public Task<JsonObject> SaveAsync(ZnodeChange change, CancellationToken cancellationToken) =>
@@ -122,10 +123,13 @@ internal sealed class ZnodeEditor(
     private static string TextOf(ZnodeChange change) =>
         change.Text ?? throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request has no text.");
 
-    private string? FindError(ZnodePath path, string? before, string after) =>
-        ValueCheck.FindError(path, before, after) ?? validate?.Invoke(path, after);
+    /// <summary>Only a znode in a configuration must stay a document that a configuration source accepts.</summary>
+    private async Task<string?> FindErrorAsync(ZnodeChange change, string? before, string after, CancellationToken cancellationToken) =>
+        ValueCheck.FindError(change.Path, before, after) is { } error && (await ReadScopeAsync(change, cancellationToken)).IsConfiguration
+            ? error
+            : validate?.Invoke(change.Path, after);
 
-    private string? FindError(KeyEdit edit) => FindError(edit.Path, before: null, edit.Text);
+    private string? FindError(KeyEdit edit) => ValueCheck.FindError(edit.Path, before: null, edit.Text) ?? validate?.Invoke(edit.Path, edit.Text);
 
     /// <summary>Validates each value that a rollback writes, except for parent znodes without data.</summary>
     private string? FindError(ConfigurationPlan plan)
@@ -176,7 +180,7 @@ internal sealed class ZnodeEditor(
         RequestRoom.Require(value.Encode(text).Length, client.MaxRequestSize, change.Path);
         Refuse(value.Text is null
             ? "The current value is binary, so the dashboard does not replace it with text."
-            : FindError(change.Path, current is null ? null : value.Text, text));
+            : await FindErrorAsync(change, current is null ? null : value.Text, text, cancellationToken));
 
         string action = current is null ? "created" : "changed";
         Scope scope = await ReadScopeAsync(change, cancellationToken);
@@ -248,6 +252,8 @@ internal sealed class ZnodeEditor(
     /// </summary>
     private sealed record Scope(ConfigurationTarget? Target = null, StoredConfiguration? Stored = null, string? Problem = null, ZnodePath Root = default)
     {
+        public bool IsConfiguration => Target is not null || Problem is not null;
+
         public JsonObject Unrecorded() => Problem is null ? [] : new()
         {
             ["root"] = Root.Value,

@@ -50,7 +50,7 @@ public sealed class EditTests
     {
         await using Site site = await Site.WritableAsync(static options =>
             options.Validate = static (path, text) => path.Name == "Vat" && text == "200" ? "VAT must be below 100." : null);
-        Znode document = await site.CreateAsync("/document", """{"a": 1}""");
+        Znode document = await site.CreateAsync("/config/document", """{"a": 1}""");
         Znode vat = await site.CreateAsync("/Vat", "19");
 
         foreach ((Znode znode, string text, string reason) in ((Znode, string, string)[])
@@ -62,6 +62,35 @@ public sealed class EditTests
             Assert.Equal(HttpStatusCode.UnprocessableEntity, (await site.PostAsync("save", Change(znode, text))).Status);
             Assert.Equal(0, (await site.Client.ExistsAsync(znode.Path))!.Value.Version);
         }
+    }
+
+    [Theory]
+    [InlineData("[1,2]", "a JSON object")]
+    [InlineData("", "a JSON object")]
+    [InlineData("""{"a": }""", "not valid JSON")]
+    [InlineData("""{"a": 1, "A": 2}""", "[]")]
+    public async Task A_znode_outside_the_configuration_stores_any_text(string text, string warning)
+    {
+        await using Site site = await Site.WritableAsync();
+        Znode znode = await site.CreateAsync("/data", """{"a":1}""");
+
+        JsonNode check = JsonNode.Parse((await site.PostAsync("check", Change(znode, text))).Body)!;
+        await site.PostAsync("save", Change(znode, text));
+        await site.PostAsync("save", new { path = "/new", text });
+
+        Assert.Null(check["error"]);
+        Assert.Contains(warning, check["warnings"]!.ToJsonString(), StringComparison.Ordinal);
+        Assert.Equal((text, text), ((await site.Client.TryGetAsync("/data"))!.ReadText(), (await site.Client.TryGetAsync("/new"))!.ReadText()));
+    }
+
+    [Fact]
+    public async Task A_document_that_an_application_reads_is_checked_at_any_path()
+    {
+        await using Site site = await Site.WritableAsync();
+        Znode znode = await site.CreateAsync("/settings", """{"a":1}""");
+        await site.CreateAsync("/:config-status/%2Fsettings");
+
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await site.PostAsync("save", Change(znode, "[1,2]"))).Status);
     }
 
     [Fact]
