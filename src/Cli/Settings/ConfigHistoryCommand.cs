@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Recipes;
+using Coordination.Recipes.Doctor;
 
 namespace Coordination.Cli.Settings;
 
@@ -76,6 +77,8 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
         if (revisions.Count == 0)
         {
             call.Output.Note(key is null ? $"No change is recorded for {writer.Root}." : $"The history of {writer.Root} has no change of '{key}'.");
+            if (await RootStatus.FindHistoriesUnderAsync(store.Client, writer.Root, [writer.Root], cancellationToken) is { Count: > 0 } nested)
+                call.Output.Note($"Each root under it has its own history. Pass one with --root: {WorkFindings.Some(nested.Select(static root => root.Value))}.");
             await store.ReportMissingRootAsync(cancellationToken);
         }
 
