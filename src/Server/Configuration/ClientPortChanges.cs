@@ -15,7 +15,7 @@ internal sealed class ClientPortChanges(CoordinationServerOptions options, Actio
             return;
 
         _reported = own;
-        int? plainPort = options.ListensOnClientPort && !options.HasUnrequestedPlainPort ? options.Port : null;
+        int? plainPort = options.ListensOnClientPort ? options.Port : null;
         if (NeedsRestart(_atStart.ClientAddress, own.ClientAddress, plainPort, options.ListenAddress))
             Warn("client address", own.ClientAddress);
 

@@ -164,7 +164,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         if (!configured.Equals(IPAddress.IPv6Any) && !configured.Equals(IPAddress.Any) && !configured.Equals(listed))
             return Invariant($"clientPortAddress is {configured}, {conflict}");
 
-        (options.PlainPort, options.Port, options.ListenAddress) = (true, address.Port, listed);
+        options.UsePlainPort(address.Port);
+        options.ListenAddress = listed;
         if (!address.IsWildcard)
             options.ListenHost = ClientSettings.HostName(address.Host);
         return null;

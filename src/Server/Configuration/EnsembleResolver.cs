@@ -121,7 +121,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         if (own.ClientAddress is not { } address)
             return;
 
-        (options.PlainPort, options.Port) = (true, address.Port);
+        options.UsePlainPort(address.Port);
         options.ListenHost = address.IsWildcard ? null : ClientSettings.HostName(address.Host);
         options.ListenAddress = address.IsWildcard
             ? WildcardAddress.Address

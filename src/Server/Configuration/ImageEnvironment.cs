@@ -72,8 +72,6 @@ internal sealed class ImageEnvironment(IDictionary environment)
                 reader.Apply(key, value, $"environment {variable}");
         }
 
-        // Without ZOO_SERVERS, the image writes a default server.1 line, which opens the client port 2181.
-        options.PlainPort = this[Servers] is null;
         foreach (string variable in (ReadOnlySpan<string>)[Servers, Extra])
         {
             foreach (string line in SettingsReader.SplitWords(this[variable]))
@@ -91,7 +89,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
 
         EnsembleOptions ensemble = options.Ensemble;
         if (ensemble.Servers.Count == 0 && !ensemble.StandaloneEnabled)
-            ensemble.Servers[1] = EnsembleMemberOptions.Parse(Invariant($"localhost:2888:3888;{options.Port}"));
+            ensemble.Servers[1] = EnsembleMemberOptions.Parse("localhost:2888:3888" + (options.ListensOnClientPort ? Invariant($";{options.Port}") : ""));
         if (ensemble.Servers.Count > 0)
             ensemble.MyId = IdFor(options.DataDirectory, fallback: 1);
     }

@@ -31,7 +31,6 @@ internal static class SectionReader
                 if (!TryApplyMember(key, value.Trim(), where, options.Ensemble) && !reader.Apply(ServerSettings.SpellingOf(key), value.Trim(), where))
                     report.Add($"{where}: unknown setting. Use myid or a zoo.cfg key such as dataDir, clientPort or server.1");
             });
-            options.SectionHasTlsPort |= NamesTlsPort(key, options.Ensemble);
         }
 
         reader.Complete();
@@ -75,10 +74,6 @@ internal static class SectionReader
             throw new ServerConfigurationException($"{where}: '{value}' is not allowed: {e.Message}");
         }
     }
-
-    private static bool NamesTlsPort(string key, EnsembleOptions ensemble) => key.StartsWith("server.", StringComparison.OrdinalIgnoreCase)
-        ? ensemble.Servers.Values.Any(static member => member?.SecureClientAddress is not null)
-        : ServerSettings.SpellingOf(key) == "secureClientPort";
 
     /// <summary>Applies one property of a member that is configured as a subsection instead of a <c>server.N</c> string.</summary>
     private static void SetProperty(EnsembleOptions ensemble, long id, string property, string value)

@@ -91,9 +91,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         _reserve.TryHold();
         IPEndPoint? client = null;
         IPEndPoint? secure = null;
-        if (_options.HasUnrequestedPlainPort && !IPAddress.IsLoopback(address))
-            client = ListenOnLoopbackInsteadOf(address);
-        else if (_options.ListensOnClientPort)
+        if (_options.ListensOnClientPort)
             client = Listen(ClientAcceptor, _client, new IPEndPoint(address, _options.Port), "client port");
         if (_secure is not null)
             secure = ListenForTls(_secure, new IPEndPoint(secureAddress, _options.Tls.Port ?? 0), client);
@@ -128,20 +126,6 @@ internal sealed class ServerListeners : IAsyncDisposable
         _reserve.Dispose();
         if (_certificates is not null)
             await _certificates.DisposeAsync();
-    }
-
-    /// <summary>Servers with their own addresses can share a machine. Only the first gets the port, and the others accept only TLS.</summary>
-    private IPEndPoint? ListenOnLoopbackInsteadOf(IPAddress address)
-    {
-        bool isWildcard = address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
-        try
-        {
-            return Listen(ClientAcceptor, _client, new IPEndPoint(IPAddress.Loopback, _options.Port), "client port");
-        }
-        catch (IOException e) when (!isWildcard && e.InnerException is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse })
-        {
-            return null;
-        }
     }
 
     /// <summary>Some systems let a wildcard and a specific address share a port, so only a failed bind proves that the two ports clash.</summary>

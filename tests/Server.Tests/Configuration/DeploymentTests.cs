@@ -28,7 +28,7 @@ public sealed class DeploymentTests : IDisposable
             + "dynamicConfigFile={home}/zoo.cfg.dynamic.100000000\n", "", "members=3|skipACL=yes", []),
         ("broker security guide", Ensemble + Sasl + "jaasLoginRenew=3600000\n", Jaas + "{home}/plain.jaas", "members=3", ["jaasLoginRenew"]),
         ("one provider per member", Ensemble + "authProvider.2=" + Auth + "SASLAuthenticationProvider\nauthProvider.3=" + Auth
-            + "SASLAuthenticationProvider\nsessionRequireClientSASLAuth=true\n", Jaas + "={url}/digest.jaas", Sasl.TrimEnd(), []),
+            + "SASLAuthenticationProvider\nsessionRequireClientSASLAuth=true\nsslQuorum=false\n", Jaas + "={url}/digest.jaas", Sasl.TrimEnd(), []),
         ("distribution with Kerberos names", Ensemble + Sasl + "kerberos.removeHostFromPrincipal=true\nkerberos.removeRealmFromPrincipal=true\n",
             "-Dzookeeper.superUser=zookeeper -Dzookeeper.security.auth_to_local=RULE:[2:$1]DEFAULT -Dsun.security.krb5.debug=false",
             "kerberos.removeRealmFromPrincipal=yes|superUser=zookeeper", []),

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Configuration;
 
 public sealed class MemberClientPortTests : IDisposable
 {
-    private const string Tls = "ssl.keyStore.location={home}/own.pem\nssl.clientAuth=none\n";
+    private const string Tls = "ssl.keyStore.location={home}/own.pem\nssl.clientAuth=none\nsslQuorum=false\n";
 
     private readonly ConfigurationFixture _files = new();
 

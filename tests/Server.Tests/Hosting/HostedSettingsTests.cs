@@ -42,62 +42,42 @@ public sealed class HostedSettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("secureClientPort=0", "", true)]
-    [InlineData("zookeeper:SECURECLIENTPORT=0", "", true)]
-    [InlineData("server:1=127.0.0.1:1:2;;{tls}", "", true)]
-    [InlineData("secureClientPort=0 clientPort=2181", "", false)]
-    [InlineData("secureClientPort=0 client.portUnification=true", "", false)]
-    [InlineData("server:1=127.0.0.1:1:2;{plain};{tls}", "", false)]
-    [InlineData("secureClientPort=-1", "", false)]
-    [InlineData("secureClientPort=0", "Port", false)]
-    [InlineData("secureClientPort=0", "PlainPort", false)]
-    [InlineData("tickTime=2000", "Tls", false)]
-    public async Task Section_with_a_TLS_port_exposes_a_plain_port_only_on_request(string keys, string setInCode, bool isConfined)
+    [InlineData("secureClientPort=0", false)]
+    [InlineData("", false)]
+    [InlineData("secureClientPort=0 clientPort=0", true)]
+    [InlineData("clientPort=0", true)]
+    public async Task Server_with_a_TLS_port_listens_on_a_plain_port_only_if_one_is_set(string keys, bool hasPlainPort)
     {
-        // Listening on all interfaces makes the firewalls of other systems ask the user.
-        LinuxOnly.Require();
-        using ReservedPort plain = new(), tls = new();
-        keys = keys.Replace("{plain}", $"{plain.Port}", StringComparison.Ordinal).Replace("{tls}", $"{tls.Port}", StringComparison.Ordinal);
-        _builder.Services.AddCoordinationServer(Section(["clientPortAddress=0.0.0.0", .. keys.Split(' ')]));
-        _builder.Services.AddCoordinationServer(setInCode switch
-        {
-            "Port" => static options => options.Port = 2181,
-            "PlainPort" => static options => options.PlainPort = true,
-            "Tls" => static options => options.Tls.Port = 0,
-            _ => (Action<CoordinationServerOptions>?)null,
-        });
-
-        // Use a free port in place of 2181, without asking for one.
-        _builder.Services.AddCoordinationServer(static options => (options.Port, options.IsPlainPortChosen) = (0, options.IsPlainPortChosen));
+        _builder.Services.AddCoordinationServer(Section(keys.Split(' '))).AddCoordinationServer(static options => options.Tls.Port ??= 0);
         using IHost host = _builder.Build();
 
         ServerHost server = await StartAsync(host);
 
-        Assert.Equal(isConfined, IPAddress.IsLoopback(server.Endpoint.Address));
-        Assert.NotEqual(IPAddress.Loopback, server.SecureEndpoint?.Address);
-        Assert.Equal(isConfined, HasWarning("options.PlainPort = false"));
-    }
-
-    [Theory]
-    [InlineData("tickTime=2000", true)]
-    [InlineData("clientPort=2181", false)]
-    public void Plain_port_that_only_options_binding_has_opened_causes_a_warning(string key, bool warns)
-    {
-        _builder.Services.AddCoordinationServer(Section("secureClientPort=0", key));
-        _builder.Services.Configure<CoordinationServerOptions>(new ConfigurationBuilder().AddCommandLine(["MaxConnections=5"]).Build());
-        using IHost host = _builder.Build();
-
-        Assert.Equal(warns, IsolationWarnings.For(OptionsOf(host)).Any(static warning => warning.Contains("options binding", StringComparison.Ordinal)));
+        Assert.NotNull(server.SecureEndpoint);
+        Assert.Equal(hasPlainPort, !server.Endpoint.Equals(server.SecureEndpoint));
     }
 
     [Fact]
-    public async Task Server_with_its_own_address_starts_although_a_neighbor_has_the_plain_port_on_loopback()
+    public async Task Member_that_demands_TLS_from_clients_and_has_plain_ports_for_members_does_not_start()
     {
-        using TcpListener neighbor = new(IPAddress.Loopback, 0);
-        neighbor.Start();
-        int taken = ((IPEndPoint)neighbor.LocalEndpoint).Port;
-        _builder.Services.AddCoordinationServer(Section("clientPortAddress=192.0.2.1", "secureClientPort=0", "secureClientPortAddress=127.0.0.1"));
-        _builder.Services.AddCoordinationServer(options => (options.Port, options.IsPlainPortChosen) = (taken, false));
+        _builder.Services.AddCoordinationServer(Section("secureClientPort=0", "standaloneEnabled=false", "myid=1", "server:1=192.0.2.1:2888:3888"));
+        using IHost host = _builder.Build();
+
+        var error = await Assert.ThrowsAsync<ServerConfigurationException>(() => StartAsync(host));
+
+        Assert.Contains("sslQuorum=false", error.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(PathOf("data")));
+    }
+
+    [Fact]
+    public async Task Member_that_demands_TLS_from_clients_starts_if_code_turns_off_TLS_between_members()
+    {
+        // Listening on all interfaces makes the firewalls of other systems ask the user.
+        LinuxOnly.Require();
+        using ReservedPort quorum = new(), election = new();
+        _builder.Services.AddCoordinationServer(Section(
+            "secureClientPort=0", "standaloneEnabled=false", "quorumListenOnAllIPs=true", "myid=1", $"server:1=127.0.0.1:{quorum.Port}:{election.Port}"));
+        _builder.Services.AddCoordinationServer(static options => options.QuorumTls.Enabled = false);
         using IHost host = _builder.Build();
 
         ServerHost server = await StartAsync(host);
@@ -159,18 +139,6 @@ public sealed class HostedSettingsTests : IDisposable
         var error = await Assert.ThrowsAsync<IOException>(() => StartAsync(host));
 
         Assert.EndsWith($"the TLS port: {error.InnerException!.Message}", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task The_call_that_the_warning_names_closes_the_plain_port()
-    {
-        _builder.Services.AddCoordinationServer(Section("secureClientPort=0")).AddCoordinationServer(static options => options.PlainPort = false);
-        using IHost host = _builder.Build();
-
-        ServerHost server = await StartAsync(host);
-
-        Assert.Equal(server.SecureEndpoint, server.Endpoint);
-        Assert.False(HasWarning("PlainPort"));
     }
 
     [Theory]

@@ -1,27 +1,19 @@
-using System.Net;
+using Coordination.Server.Configuration;
 
 namespace Coordination.Server;
 
 public sealed partial class CoordinationServerOptions
 {
-    private string? _lastRead;
+    private readonly ExplicitValue<bool> _plainPort = new();
 
     /// <summary>
-    /// Whether the server listens on <see cref="Port"/>. If false, it listens only on the <see cref="Tls"/> port. Ignored if there is no
-    /// TLS port. If a configuration section has a TLS port, and neither this property nor <see cref="Port"/> is set, the plain-text port
-    /// listens only on loopback. If the port is open beside a TLS port only by default, the server can warn. Set true to keep it open
-    /// without that warning.
+    /// Whether the server listens on <see cref="Port"/> beside the <see cref="Tls"/> port. Ignored if there is no TLS port.
     /// </summary>
-    /// <value>Default: true. With a <c>zoo.cfg</c>, true only if the file sets <c>clientPort</c>.</value>
-    public bool PlainPort
-    {
-        get => NoteRead(nameof(PlainPort), field);
-        set
-        {
-            NoteAssignment(nameof(PlainPort), isUnchanged: value == field);
-            field = value;
-        }
-    } = true;
+    /// <value>
+    /// Default: false if there is a TLS port and <see cref="Port"/> is not set. With a <c>zoo.cfg</c>, true only if the file sets
+    /// <c>clientPort</c>.
+    /// </value>
+    public bool PlainPort { get => _plainPort.Get(HasPlainPortByDefault); set => _plainPort.Set(value, HasPlainPortByDefault); }
 
     /// <summary>The TLS settings for client connections.</summary>
     /// <value>Default: TLS is off.</value>
@@ -35,17 +27,6 @@ public sealed partial class CoordinationServerOptions
     internal bool ListensOnClientPort => PlainPort || Tls.OnClientPort || Tls.Port is null;
 
     internal bool AuthenticatesMembers => QuorumTls is { Enabled: true, PortUnification: false } || QuorumSasl.RequireIncoming;
-
-    /// <summary>Whether a key, a member line or code has set <see cref="Port"/> or <see cref="PlainPort"/>.</summary>
-    internal bool IsPlainPortChosen { get; set; }
-
-    /// <summary>Like <see cref="IsPlainPortChosen"/>, but without the defaults that options binding writes back.</summary>
-    internal bool IsPlainPortDeliberate { get; private set; }
-
-    internal bool SectionHasTlsPort { get; set; }
-
-    /// <summary>Whether the plain-text port is open although the same keys in a <c>zoo.cfg</c> would accept only TLS.</summary>
-    internal bool HasUnrequestedPlainPort => SectionHasTlsPort && !IsPlainPortChosen && Tls is { Port: not null, OnClientPort: false };
 
     /// <summary>Whether TLS for clients is on, or may be turned on when this server finds its entry in the member list.</summary>
     internal bool ExpectsTls => Tls.IsOn || Ensemble.Servers.Values.Any(static member => member?.SecureClientAddress is not null);
@@ -65,18 +46,8 @@ public sealed partial class CoordinationServerOptions
     /// <value>Default: false.</value>
     public bool AuditEnabled { get; set; }
 
-    private T NoteRead<T>(string property, T value)
-    {
-        _lastRead = property;
-        return value;
-    }
+    private bool HasPlainPortByDefault => Tls.Port is null || _port.Chosen is not null;
 
-    /// <summary>For a property without a key, the configuration binder reads the value and at once assigns it again.</summary>
-    private void NoteAssignment(string property, bool isUnchanged)
-    {
-        bool isWrittenBack = isUnchanged && _lastRead == property;
-        _lastRead = null;
-        IsPlainPortChosen = true;
-        IsPlainPortDeliberate |= !isWrittenBack;
-    }
+    /// <summary>Sets the plain-text port from a key or a member line, which opens it beside a TLS port too.</summary>
+    internal void UsePlainPort(int port) => (_port.Chosen, _plainPort.Chosen) = (port, true);
 }

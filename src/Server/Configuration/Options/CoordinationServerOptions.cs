@@ -11,6 +11,10 @@ namespace Coordination.Server;
 /// </summary>
 public sealed partial class CoordinationServerOptions
 {
+    private const int DefaultPort = 2181;
+
+    private readonly ExplicitValue<int> _port = new();
+
     /// <summary>The level of the server executable's log. A hosted server uses its application's logging instead.</summary>
     internal LogLevel LogLevel { get; set; } = LogLevel.Information;
 
@@ -18,17 +22,9 @@ public sealed partial class CoordinationServerOptions
     /// <value>An address of this machine, or a wildcard. Default: 127.0.0.1.</value>
     public IPAddress ListenAddress { get; set; } = IPAddress.Loopback;
 
-    /// <summary>The port to listen on (<c>clientPort</c>). 0 picks a free port.</summary>
+    /// <summary>The plain-text port (<c>clientPort</c>). 0 picks a free port. Beside a TLS port, it opens only if you set it.</summary>
     /// <value>0 to 65535. Default: 2181.</value>
-    public int Port
-    {
-        get => NoteRead(nameof(Port), field);
-        set
-        {
-            NoteAssignment(nameof(Port), isUnchanged: value == field);
-            field = value;
-        }
-    } = 2181;
+    public int Port { get => _port.Get(DefaultPort); set => _port.Set(value, DefaultPort); }
 
     /// <summary>The maximum number of connections waiting to be accepted (<c>clientPortListenBacklog</c>).</summary>
     /// <value>0 or more. Null means 4096, or the system's limit if that is lower. Default: null.</value>

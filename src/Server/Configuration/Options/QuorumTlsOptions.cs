@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Server.Configuration;
 
 namespace Coordination.Server;
 
@@ -12,8 +13,10 @@ public sealed class QuorumTlsOptions
 {
     /// <summary>
     /// Whether this member connects with TLS and, unless <see cref="PortUnification"/> is set, accepts only TLS (<c>sslQuorum</c>).
+    /// A member that requires TLS or authentication from clients does not start with unprotected ports for members, unless you set this to
+    /// false yourself.
     /// </summary>
-    public bool Enabled { get; set; }
+    public bool Enabled { get => Switch.Get(false); set => Switch.Set(value, false); }
 
     /// <summary>Whether this member accepts both TLS and plaintext (<c>portUnification</c>), during a rolling switch to TLS.</summary>
     public bool PortUnification { get; set; }
@@ -66,6 +69,9 @@ public sealed class QuorumTlsOptions
     /// </summary>
     public bool BindCertificateToServerId { get; set; }
 
+    /// <summary>The value of <see cref="Enabled"/>, if it was set.</summary>
+    internal ExplicitValue<bool> Switch { get; } = new();
+
     /// <summary>Holds the settings that quorum TLS has in common with client TLS, such as the key store and the protocols.</summary>
     internal ServerTlsOptions Common { get; } = new() { ValidatesServers = true };
 
@@ -75,7 +81,7 @@ public sealed class QuorumTlsOptions
     internal bool HasCertificate => Certificate is not null || KeyStore.Location is not null;
 
     /// <summary>Whether TLS is used in either direction. As in Apache, port unification without a certificate is plaintext.</summary>
-    internal bool IsOn => Enabled || (PortUnification && HasCertificate);
+    internal bool IsOn => Switch.Chosen is true || (PortUnification && HasCertificate);
 
     /// <summary>Returns TLS options for the AdminServer, which uses the quorum certificates as in Apache ZooKeeper.</summary>
     internal ServerTlsOptions ForHttps(ClientCertificates certificates) => Common.ForListener(certificates);

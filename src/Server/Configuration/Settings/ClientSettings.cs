@@ -7,8 +7,8 @@ internal static class ClientSettings
 {
     public static SettingGroup Listening { get; } = new("Listening",
     [
-        Setting.Number("clientPort", "", (0, 65535), o => o.Port, SetPort, "The TCP port for clients. 0 picks a free port.")
-            with { Default = "2181; embedded: a free port" },
+        Setting.Number("clientPort", "", (0, 65535), o => o.Port, (o, v) => o.UsePlainPort((int)v), "The TCP port for clients. 0 picks a free port.")
+            with { Default = "2181, or none beside a TLS port; embedded: a free port" },
         new()
         {
             Key = "clientPortAddress",
@@ -77,29 +77,25 @@ internal static class ClientSettings
     /// <summary>Returns the text if it is a host name, or null if it is an IP address.</summary>
     public static string? HostName(string text) => IPAddress.TryParse(text, out _) ? null : text;
 
-    public static IPAddress? Resolve(string text)
+    public static IPAddress? Resolve(string text) => Preferred(ResolveAll(text));
+
+    /// <summary>Returns no address if the name does not resolve.</summary>
+    public static IPAddress[] ResolveAll(string text)
     {
         if (IPAddress.TryParse(text, out IPAddress? address))
-            return address;
+            return [address];
 
         try
         {
-            return Preferred(Dns.GetHostAddresses(text));
+            return Dns.GetHostAddresses(text);
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            return null;
+            return [];
         }
     }
 
     /// <summary>Prefers IPv4, as Java does, so that IPv4-only clients can connect if a name has both IPv4 and IPv6 addresses.</summary>
     public static IPAddress? Preferred(IPAddress[] addresses) =>
         addresses.MinBy(static address => address.AddressFamily != AddressFamily.InterNetwork);
-
-    /// <summary>Sets the plaintext client port and turns it on, even if the file also sets <c>secureClientPort</c>.</summary>
-    private static void SetPort(CoordinationServerOptions options, long port)
-    {
-        options.Port = (int)port;
-        options.PlainPort = true;
-    }
 }

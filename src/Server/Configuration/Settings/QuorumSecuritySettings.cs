@@ -4,8 +4,9 @@ internal static class QuorumSecuritySettings
 {
     public static SettingGroup Members { get; } = new("Security between members",
     [
-        Setting.Switch("sslQuorum", o => o.QuorumTls.Enabled, (o, v) => o.QuorumTls.Enabled = v,
-            "Whether this member connects to other members with TLS and, without `portUnification`, accepts only TLS."),
+        Setting.Switch("sslQuorum", o => o.QuorumTls.Switch.Chosen is true, (o, v) => o.QuorumTls.Switch.Chosen = v,
+            "Whether this member connects to other members with TLS and, without `portUnification`, accepts only TLS. A member that "
+            + "restricts its clients [can require this key](../server/security.md#protect-the-ports-between-members)."),
         Setting.Switch("portUnification", o => o.QuorumTls.PortUnification, (o, v) => o.QuorumTls.PortUnification = v,
             "Whether the ports between members accept both TLS and plaintext, for a rolling change."),
         .. TlsKeys().Select(Deferred),
@@ -33,6 +34,7 @@ internal static class QuorumSecuritySettings
     public static void Check(CoordinationServerOptions options, ConfigurationReport report, bool isMember)
     {
         CheckTls(options, report, isMember);
+        report.Refuse(OpenMemberPorts.Violation(options));
         QuorumSaslOptions sasl = options.QuorumSasl;
         foreach (string violation in sasl.Violations())
             report.Refuse(violation);

@@ -10,7 +10,7 @@ internal static class TlsSettings
     public static SettingGroup Tls { get; } = new("TLS",
     [
         Setting.Number("secureClientPort", "", (-1, 65535), o => o.Tls.Port ?? -1, (o, v) => o.Tls.Port = v < 0 ? null : (int)v,
-            "The TCP port that accepts only TLS. -1 disables it. If the file has no `clientPort`, this is the only client port."),
+            "The TCP port that accepts only TLS. -1 disables it. Without `clientPort`, this is the only client port."),
         new()
         {
             Key = "secureClientPortAddress",
