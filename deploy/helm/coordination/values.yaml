@@ -46,7 +46,7 @@ tls:
   # The wildcard name in the members' certificate. If set, the chart refuses a release or a namespace that it does not match.
   issuedFor: ""
   client:
-    # true or false. Without a Secret, null means false.
+    # A new installation must set true or false. With false, every pod can read and change all data that no ACL protects.
     enabled: null
     existingSecret: ""
     # Whether clients must present a certificate: need, want or none. With none, the Secret needs no ca.crt.
@@ -59,6 +59,7 @@ tls:
       existingConfigMap: ""
       key: ca.crt
   members:
+    # A new installation must set true or false. With false, only networkPolicy keeps other pods from copying all data.
     enabled: null
     existingSecret: ""
     # To turn TLS on in a running ensemble, upgrade three times: with accept, prefer and require.

@@ -33,6 +33,8 @@ sslQuorum={{ ne $mode "accept" }}
 portUnification={{ ne $mode "require" }}
 sslQuorumReloadCertFiles=true
 {{- include "coordination.stores" (list "ssl.quorum" "member-tls" (.Values.tls).combinedPem "member-tls") }}
+{{- else }}
+sslQuorum=false
 {{- end }}
 {{- if ((.Values.tls).admin).enabled }}
 admin.forceHttps=true
@@ -119,6 +121,27 @@ coordination.{{ $prefix }}.keyStore.keyPath={{ $folder }}/tls.key
 {{- $wildcard := printf "*.%s" (include "coordination.host" (list . 1) | splitList "." | rest | join ".") }}
 {{- if ne $wildcard ((.Values.tls).issuedFor | default $wildcard) }}
 {{- fail (printf "The certificates are for %s (tls.issuedFor), but these pods are %s. Use the release name and the namespace that they were issued for" .Values.tls.issuedFor $wildcard) }}
+{{- end }}
+{{- end -}}
+
+{{/*
+Refuses to turn TLS off by default: in a new installation, and in an upgrade that has lost its values. An installation that runs without
+TLS upgrades without a choice.
+*/}}
+{{- define "coordination.tlsChoice" -}}
+{{- range $side, $folder := dict "client" "/secrets/client-tls/" "members" "/secrets/member-tls/" }}
+{{- if not (has (include "coordination.value" (list $ (printf "tls.%s.enabled" $side) "")) (list "true" "false")) }}
+{{- $running := lookup "v1" "ConfigMap" $.Release.Namespace (include "coordination.name" $) }}
+{{- $isNew := $.Release.IsInstall }}
+{{- /* An upgrade of a parent chart can add this one. The list is not empty if Helm can see the cluster. */}}
+{{- if not (or $isNew $running) }}{{ $isNew = lookup "v1" "ConfigMap" $.Release.Namespace "" }}{{ end }}
+{{- if $isNew }}
+{{- fail (printf "Choose TLS or an open ensemble: tls.%s.enabled is not set. For TLS, use the values from `coordination init --helm-release %s --namespace %s`. To let every pod read and change all data, add --set tls.client.enabled=false,tls.members.enabled=false" $side $.Release.Name $.Release.Namespace) }}
+{{- end }}
+{{- if and (contains $folder (dig "data" "zoo.cfg" "" $running)) (not (contains $folder (include "coordination.config" $))) }}
+{{- fail (printf "The running ensemble uses TLS, but tls.%s.enabled is not set. Add --reuse-values or your values file. To turn TLS off, set it to false" $side) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end -}}
 

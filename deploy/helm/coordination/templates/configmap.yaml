@@ -1,5 +1,6 @@
 {{- include "coordination.checks" . -}}
 {{- include "coordination.tlsChecks" . -}}
+{{- include "coordination.tlsChoice" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

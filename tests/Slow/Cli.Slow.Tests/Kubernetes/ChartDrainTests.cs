@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Coordination.Cli.Slow.Tests.Servers;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
@@ -20,7 +21,7 @@ public sealed class ChartDrainTests(ControlPlane plane)
     public async Task The_Service_serves_during_the_pause_whenever_there_is_a_quorum()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
-        await zk.HelmAsync(["install", "zk", Installation.Chart, .. zk.Values(3), "--set=minReadySeconds=3600"]);
+        await zk.HelmAsync(["install", "zk", Installation.Chart, HelmChart.Open, .. zk.Values(3), "--set=minReadySeconds=3600"]);
         await zk.WritesAsync();
         int leader = Enumerable.Range(1, 3).Single(id => zk.Member(id).IsReady);
 

@@ -1,3 +1,4 @@
+using Coordination.Cli.Slow.Tests.Servers;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
@@ -120,7 +121,8 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
         await zk.HelmAsync("install", "zk", shop);
 
         await zk.HelmAsync("package", Chart, "--destination", Path.Combine(shop, "charts"));
-        await zk.HelmAsync(["upgrade", "zk", shop, .. zk.Values(3, "coordination.")]);
+        await zk.HelmAsync(
+            ["upgrade", "zk", shop, "--set=coordination.tls.client.enabled=false,coordination.tls.members.enabled=false", .. zk.Values(3, "coordination.")]);
 
         await zk.ServesAsync(3);
     }
@@ -255,7 +257,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
 
     /// <summary>Applies the rendered templates as Argo CD does, so the chart cannot see the cluster or an earlier release.</summary>
     private static async Task ApplyAsync(Installation zk, int replicas) =>
-        await zk.KubectlAsync(["apply", "--filename=-"], await zk.HelmAsync(["template", "zk", Chart, .. zk.Values(replicas)]));
+        await zk.KubectlAsync(["apply", "--filename=-"], await zk.HelmAsync(["template", "zk", Chart, HelmChart.Open, .. zk.Values(replicas)]));
 
     private async Task<string> ReleasedChartAsync()
     {

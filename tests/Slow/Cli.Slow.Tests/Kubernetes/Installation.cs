@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using Coordination.Cli.Slow.Tests.Servers;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
@@ -83,8 +84,8 @@ internal sealed class Installation : IAsyncDisposable
     public async Task InstallAsync(int replicas, string? chart = null, params string[] values)
     {
         // The schema of a released chart does not know all of the values.
-        string lenient = $"--skip-schema-validation={chart is not null && chart != Chart}";
-        await HelmAsync(["install", "zk", chart ?? Chart, lenient, .. Values(replicas), .. values.Select(static value => $"--set={value}")]);
+        string option = chart is not null && chart != Chart ? "--skip-schema-validation" : HelmChart.Open;
+        await HelmAsync(["install", "zk", chart ?? Chart, option, .. Values(replicas), .. values.Select(static value => $"--set={value}")]);
         await ServesAsync(replicas);
     }
 

@@ -1,3 +1,4 @@
+using Coordination.Cli.Slow.Tests.Servers;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
@@ -61,7 +62,7 @@ public sealed class UpgradeCheckTests(ControlPlane plane)
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         zk.Kubelet.Down = [$"{Name}-1", $"{Name}-2", $"{Name}-3"];
-        await zk.HelmAsync(["upgrade", "--install", "zk", Installation.Chart, .. zk.Values(3), "--set=upgradeCheck.enabled=true"]);
+        await zk.HelmAsync(["upgrade", "--install", "zk", Installation.Chart, HelmChart.Open, .. zk.Values(3), "--set=upgradeCheck.enabled=true"]);
         await zk.UpgradeAsync("config.maxClientCnxns=100");
         zk.Kubelet.Down = [$"{Name}-5"];
         await zk.ServesAsync(3);

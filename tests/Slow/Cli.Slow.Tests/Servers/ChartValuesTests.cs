@@ -51,6 +51,22 @@ public sealed class ChartValuesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("replicas=3", "client")]
+    [InlineData("tls.members.enabled=true,tls.members.existingSecret=b", "client")]
+    [InlineData("tls.client.enabled=true,tls.client.existingSecret=a", "members")]
+    [InlineData("tls.client.enabled=false", "members")]
+    public async Task A_new_installation_must_choose_TLS_or_an_open_ensemble(string values, string missing)
+    {
+        string[] command = ["template", "zk", HelmChart.Folder, "--set", values];
+
+        InvalidOperationException rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => HelmChart.RunAsync(_home, command));
+
+        Assert.Contains($"tls.{missing}.enabled is not set", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("kind: StatefulSet", await HelmChart.RunAsync(_home, [.. command, HelmChart.Open]), StringComparison.Ordinal);
+        Assert.Contains("kind: StatefulSet", await HelmChart.RunAsync(_home, [.. command, "--is-upgrade"]), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("replicas=1", "")]
     [InlineData("replicas=3", "joinDelaySeconds=35")]
     [InlineData("replicas=5", "joinDelaySeconds=18")]
@@ -117,7 +133,7 @@ public sealed class ChartValuesTests : IDisposable
         string copy = CopyChartTo("coordination");
         await File.WriteAllTextAsync(Path.Combine(copy, "values.yaml"), ReleasedValues, TestContext.Current.CancellationToken);
 
-        Assert.Equal(await HelmChart.RenderAsync(_home, values), await HelmChart.RunAsync(_home, "template", "zk", copy, "--set", values));
+        Assert.Equal(await HelmChart.RenderAsync(_home, values), await HelmChart.RunAsync(_home, "template", "zk", copy, "--is-upgrade", "--set", values));
     }
 
     [Fact]
@@ -145,7 +161,7 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData(Everything + ",tls.client.trustBundle.existingSecret=f,tls.client.trustBundle.existingConfigMap=g", "either")]
     [InlineData("runAsUser=0", "runAsUser")]
     [InlineData("tls.client.enabled=true", "needs tls.client.existingSecret")]
-    [InlineData("tls.members.existingSecret=a", "unless tls.members.enabled is true")]
+    [InlineData("tls.members.enabled=null,tls.members.existingSecret=a", "unless tls.members.enabled is true")]
     [InlineData("tls.admin.enabled=true", "needs tls.members.enabled")]
     [InlineData("superuser.subject=CN=admin,tls.client.enabled=true,tls.client.existingSecret=a", "superuser.subject needs")]
     [InlineData("tls.issuedFor=*.zk-coordination-headless.other.svc.cluster.local", "these pods are *.zk-coordination-headless.default.")]
@@ -166,6 +182,7 @@ public sealed class ChartValuesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("tls.client.enabled=true,tls.client.existingSecret=a", "sslQuorum=false")]
     [InlineData("bootstrap=false", "coordination.bootstrapWhenAllEmpty=false")]
     [InlineData(Everything, "\"team\": \"7\"")]
     [InlineData(Everything + ",tls.client.trustBundle.existingSecret=f", "secretName: f")]
@@ -223,7 +240,7 @@ public sealed class ChartValuesTests : IDisposable
 
     private async Task<string> PausesAsync(string values, string kubernetes)
     {
-        string manifests = await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, $"--set={values}", $"--kube-version={kubernetes}");
+        string manifests = await HelmChart.RunAsync(_home, "template", "zk", HelmChart.Folder, HelmChart.Open, $"--set={values}", $"--kube-version={kubernetes}");
         MatchCollection pauses = Regex.Matches(manifests, @"(?:joinDelay|initialDelay|minReady)Seconds\W+[1-9]\d*", RegexOptions.None, Hang.Limit);
         return string.Join(", ", pauses.Select(static match => match.Value));
     }

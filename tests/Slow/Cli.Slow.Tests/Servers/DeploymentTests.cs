@@ -30,7 +30,7 @@ public sealed class DeploymentTests : IAsyncDisposable
     public async Task Servers_configured_by_the_Helm_chart_form_a_quorum_and_pass_the_pod_probes()
     {
         await HelmChart.RunAsync(_tool.Directory, "lint", "--strict", HelmChart.Folder);
-        string manifests = await HelmChart.RunAsync(_tool.Directory, "template", "shop", HelmChart.Folder, "--namespace", "prod");
+        string manifests = await HelmChart.RunAsync(_tool.Directory, "template", "shop", HelmChart.Folder, HelmChart.Open, "--namespace", "prod");
         string configuration = HelmChart.ConfigurationIn(manifests);
         Dictionary<string, string> named = Find(manifests, @"- name: (\w+)\s+containerPort: (\d+)")
             .ToDictionary(static port => port[0], static port => port[1]);

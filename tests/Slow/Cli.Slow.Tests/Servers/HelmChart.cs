@@ -5,6 +5,9 @@ namespace Coordination.Cli.Slow.Tests.Servers;
 /// <summary>Runs <c>helm</c> without a cluster. Skips the current test if Helm is not installed.</summary>
 internal static class HelmChart
 {
+    /// <summary>The argument that chooses an ensemble without TLS. Later arguments override it.</summary>
+    public const string Open = "--set=tls.client.enabled=false,tls.members.enabled=false";
+
     private static readonly string Root = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
 
     public static string Folder { get; } = Path.Combine(Root, "deploy/helm/coordination");
@@ -22,9 +25,9 @@ internal static class HelmChart
             helm, arguments, new() { Environment = variables, Timeout = Hang.Limit }, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Renders the release <c>zk</c> with values of the form <c>name=value</c>.</summary>
+    /// <summary>Renders the release <c>zk</c>, which is open by default, with values of the form <c>name=value</c>.</summary>
     public static Task<string> RenderAsync(TempDirectory home, params string[] values) =>
-        RunAsync(home, ["template", "zk", Folder, .. values.Select(static value => $"--set={value}")]);
+        RunAsync(home, ["template", "zk", Folder, Open, .. values.Select(static value => $"--set={value}")]);
 
     public static string ConfigurationIn(string manifests) => string.Concat(
         manifests.Split("zoo.cfg: |\n")[1].Split('\n').TakeWhile(static line => line.StartsWith("    ", StringComparison.Ordinal))
