@@ -1,6 +1,5 @@
 // A web application with a lock, a leader, live configuration and service discovery. Shop.Tests runs two instances of it.
 using Coordination.Recipes;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Shop;
 
@@ -12,7 +11,7 @@ builder.AddCoordination()
     .AddScheduledJob<SalesReport>("sales-report", "* * * * *")
     .AddServiceRegistration("shop")
     .AddServiceDiscovery()
-    .AddHealthCheck(failureStatus: HealthStatus.Degraded, timeout: TimeSpan.FromSeconds(3));
+    .AddHealthCheck();
 builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("http://shop")).AddServiceDiscovery();
 
 // In development, the sample runs its own server unless one is configured. Instances share locks only if they use the same server.

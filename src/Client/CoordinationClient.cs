@@ -86,6 +86,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <summary>Whether this client uses the session of another, without its chroot.</summary>
     internal bool IsView => _lifetime.Owner is not null;
 
+    internal SessionLoop Loop => _loop;
+
     internal ClientTime Time => _loop.Time;
 
     internal SessionState State => _loop.Publisher.State;

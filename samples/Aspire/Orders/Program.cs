@@ -1,11 +1,9 @@
 using Coordination.Recipes;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Stock.Contracts;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddTelemetry();
-builder.AddCoordinationClient("zk", settings => settings.DisableHealthChecks = true)
-    .AddHealthCheck(failureStatus: HealthStatus.Degraded, timeout: TimeSpan.FromSeconds(3))
+builder.AddCoordinationClient("zk")
     .AddLocks()
     .AddServiceDiscovery()
     .AddServiceRegistration("orders");

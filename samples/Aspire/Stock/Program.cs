@@ -1,12 +1,10 @@
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Stock;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddTelemetry();
 
 // The registration includes both endpoints of appsettings.json: the main HTTP port, and the HTTP/2 port named "grpc".
-builder.AddCoordinationClient("zk", settings => settings.DisableHealthChecks = true)
-    .AddHealthCheck(failureStatus: HealthStatus.Degraded, timeout: TimeSpan.FromSeconds(3))
+builder.AddCoordinationClient("zk")
     .AddServiceDiscovery()
     .AddServiceRegistration("stock");
 builder.Services.AddGrpc();

@@ -79,20 +79,23 @@ public static class CoordinationBuilderExtensions
         return builder;
     }
 
-    /// <summary>Adds a health check for the client, unless a check with the same name is already registered.</summary>
+    /// <summary>Adds a health check for the client that suits a readiness probe.</summary>
     /// <remarks>
-    /// The check is healthy while the client is connected, degraded while the session is suspended or no quorum responds within two
-    /// seconds, and unhealthy while there is no session. <see cref="CoordinationOptions.QuorumConfirmationAge"/> limits how often it
-    /// contacts the quorum.
+    /// <para>
+    /// The check answers within three seconds. It is degraded while the client has no session or no quorum responds, so that an outage of
+    /// the servers does not remove every replica. It is unhealthy only if a server refuses the client's credentials from the start.
+    /// <see cref="CoordinationOptions.QuorumConfirmationAge"/> limits how often it contacts the quorum.
+    /// </para>
+    /// <para>If the name is already registered, the call is ignored, unless its options replace a check that was added without any.</para>
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="name">The name of the check. The default is <c>coordination</c>, or <c>coordination:key</c> for a keyed client.</param>
     /// <param name="failureStatus">
-    /// The status to report when there is no session or the check times out. The default is unhealthy. For a readiness probe, pass
-    /// <see cref="HealthStatus.Degraded"/>, so that an outage of the servers does not remove every replica.
+    /// The status to report whenever the client has no session or <paramref name="timeout"/> elapses. Pass
+    /// <see cref="HealthStatus.Unhealthy"/> if an instance can do nothing without the servers.
     /// </param>
     /// <param name="tags">Optional tags for filtering health checks.</param>
-    /// <param name="timeout">An optional time limit for the check.</param>
+    /// <param name="timeout">An optional shorter time limit for the check.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     public static ICoordinationBuilder AddHealthCheck(
         this ICoordinationBuilder builder,
@@ -105,13 +108,24 @@ public static class CoordinationBuilderExtensions
         object? key = builder.ServiceKey;
         string unique = name ?? (key is null ? "coordination" : $"coordination:{key}");
         builder.Services.AddHealthChecks();
+        CheckFactory factory = new(key, failureStatus, HasOptions: failureStatus is not null || tags is not null || timeout is not null);
         builder.Services.Configure<HealthCheckServiceOptions>(options =>
         {
-            if (options.Registrations.All(check => check.Name != unique))
-                options.Registrations.Add(new(unique, Check, failureStatus, tags, timeout));
+            if (options.Registrations.FirstOrDefault(check => check.Name == unique) is { } earlier)
+            {
+                if (!factory.HasOptions || earlier.Factory.Target is not CheckFactory { HasOptions: false })
+                    return;
+                options.Registrations.Remove(earlier);
+            }
+
+            options.Registrations.Add(new(unique, factory.Create, failureStatus ?? HealthStatus.Degraded, tags, timeout));
         });
         return builder;
+    }
 
-        IHealthCheck Check(IServiceProvider services) => new CoordinationHealthCheck(CoordinationBuilder.ClientOf(services, key));
+    private sealed record CheckFactory(object? Key, HealthStatus? FailureStatus, bool HasOptions)
+    {
+        public CoordinationHealthCheck Create(IServiceProvider services) =>
+            new(CoordinationBuilder.ClientOf(services, Key)) { RefusedStatus = FailureStatus ?? HealthStatus.Unhealthy };
     }
 }

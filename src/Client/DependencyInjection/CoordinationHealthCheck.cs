@@ -12,8 +12,14 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     private const int MaxConnections = 3;
     private const int MaxProblems = 10;
 
+    // The whole check must answer within three seconds, whatever its steps take.
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2.5);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan BriefConnectTimeout = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The status for credentials that a server refuses from the start.</summary>
+    public HealthStatus RefusedStatus { get; init; } = HealthStatus.Unhealthy;
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -36,53 +42,74 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
 
     private async Task<HealthCheckResult> CheckConnectionAsync(HealthCheckContext context, CancellationToken cancellationToken)
     {
+        using CancellationTokenSource timer = new(TimeLimit, client.Time.Timeouts);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         if (client.State == SessionState.Connecting)
-        {
-            // A reported problem, such as a start without the stored configuration, means that the result cannot be healthy anyway.
-            using CancellationTokenSource timeout = new(HealthProblem.Of(client).Length > 0 ? BriefConnectTimeout : Timeout.InfiniteTimeSpan, client.Time.Timeouts);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-            try
-            {
-                await client.ConnectAsync(either.Token);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                // The session state below describes the failure.
-            }
-            catch (ConnectionUnavailableException e)
-            {
-                return new(context.Registration.FailureStatus, e.Message, e, Data());
-            }
-        }
+            await ConnectAsync(limit.Token);
+        string? refusal = await FindRefusalAsync(limit.Token);
+        (SessionState state, QuorumCheckResult response) = await InspectAsync(limit.Token);
+        cancellationToken.ThrowIfCancellationRequested();
+        return refusal is null ? Describe(state, response, context.Registration.FailureStatus) : new(RefusedStatus, refusal, null, Data());
+    }
 
-        (SessionState state, QuorumCheckResult response) = await InspectAsync(cancellationToken);
-        return state switch
+    private async Task ConnectAsync(CancellationToken limit)
+    {
+        // After a failed attempt, a connection is not likely. A reported problem, such as a start without the stored configuration, means
+        // that the result cannot be healthy anyway.
+        bool isBrief = !client.Loop.Failures.IsEmpty || HealthProblem.Of(client).Length > 0;
+        using CancellationTokenSource timer = new(isBrief ? BriefConnectTimeout : ConnectTimeout, client.Time.Timeouts);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, limit);
+        try
         {
-            SessionState.Connected when response == QuorumCheckResult.Late => HealthCheckResult.Degraded(
-                Invariant($"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s."), null, Data()),
-            SessionState.Connected when response == QuorumCheckResult.Refused => HealthCheckResult.Degraded(
-                $"Connected to {client.Session.Server}, but it rejected the quorum check: it is overloaded or its disk is full.",
-                null, Data()),
-            SessionState.Connected when response == QuorumCheckResult.Broken => HealthCheckResult.Degraded(
-                $"Connected to {client.Session.Server}, but the connection keeps dropping. {client.Attempts}", null, Data()),
-            SessionState.Connected when client.Session.HistoryWasReset => HealthCheckResult.Healthy(
-                $"Connected to {client.Session.Server}. The server's data was replaced, and changes that this client saw are lost.",
-                Data()),
-            SessionState.Connected => HealthCheckResult.Healthy($"Connected to {client.Session.Server}.", Data()),
-            SessionState.ConnectedReadOnly => HealthCheckResult.Degraded(
-                $"Connected to {client.Session.Server} in read-only mode because the server has no quorum.", null, Data()),
-            SessionState.Suspended => HealthCheckResult.Degraded(
-                "The connection is lost, but the session may still be alive. " + client.Attempts, null, Data()),
-            _ => new(context.Registration.FailureStatus, "The client has no session. " + client.Attempts, null, Data()),
-        };
+            await client.ConnectAsync(either.Token);
+        }
+        catch (Exception e) when (e is OperationCanceledException or ConnectionUnavailableException or AuthenticationFailedException)
+        {
+            // The session state describes the failure.
+        }
     }
 
     /// <summary>
+    /// Describes credentials that have never worked, which is a fault of this instance. A later refusal can reach all replicas at once, as
+    /// an outage does.
+    /// </summary>
+    private async Task<string?> FindRefusalAsync(CancellationToken limit)
+    {
+        if (client.Loop.Publisher.WasRefusedAtStart)
+            return client.Loop.AuthenticationFailure;
+        if (client.State != SessionState.Connecting || client.Loop.CertificateTrial is not { } trial)
+            return null;
+
+        await trial.RunAsync().WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return trial.WasRefused && client.State == SessionState.Connecting ? "A server refuses the client certificate. " + client.Attempts : null;
+    }
+
+    private HealthCheckResult Describe(SessionState state, QuorumCheckResult response, HealthStatus failureStatus) => state switch
+    {
+        SessionState.Connected when response == QuorumCheckResult.Late => HealthCheckResult.Degraded(
+            Invariant($"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s."), null, Data()),
+        SessionState.Connected when response == QuorumCheckResult.Refused => HealthCheckResult.Degraded(
+            $"Connected to {client.Session.Server}, but it rejected the quorum check: it is overloaded or its disk is full.",
+            null, Data()),
+        SessionState.Connected when response == QuorumCheckResult.Broken => HealthCheckResult.Degraded(
+            $"Connected to {client.Session.Server}, but the connection keeps dropping. {client.Attempts}", null, Data()),
+        SessionState.Connected when client.Session.HistoryWasReset => HealthCheckResult.Healthy(
+            $"Connected to {client.Session.Server}. The server's data was replaced, and changes that this client saw are lost.",
+            Data()),
+        SessionState.Connected => HealthCheckResult.Healthy($"Connected to {client.Session.Server}.", Data()),
+        SessionState.ConnectedReadOnly => HealthCheckResult.Degraded(
+            $"Connected to {client.Session.Server} in read-only mode because the server has no quorum.", null, Data()),
+        SessionState.Suspended => HealthCheckResult.Degraded(
+            "The connection is lost, but the session may still be alive. " + client.Attempts, null, Data()),
+        _ => new(failureStatus, "The client has no session. " + (client.Loop.AuthenticationFailure ?? client.Attempts), null, Data()),
+    };
+
+    /// <summary>
     /// Checks whether a quorum responds. A lost connection does not prove that the quorum is lost, so the check is repeated on the next
-    /// connection with a new timeout.
+    /// connection, within the check's time limit.
     /// </summary>
     /// <returns>The session state and the result, which is <see cref="QuorumCheckResult.Broken"/> if there is no connection.</returns>
-    private async Task<(SessionState State, QuorumCheckResult Check)> InspectAsync(CancellationToken cancellationToken)
+    private async Task<(SessionState State, QuorumCheckResult Check)> InspectAsync(CancellationToken limit)
     {
         if (client.State is var before and not SessionState.Connected)
             return (before, QuorumCheckResult.Broken);
@@ -92,22 +119,25 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
             // Every connection gets a new SessionInfo before the state changes. If the object differs after the check, the client
             // reconnected.
             SessionInfo asked = client.Session;
-            QuorumCheckResult response = await CheckAsync(cancellationToken);
+            QuorumCheckResult response = await CheckAsync(limit);
             SessionState state = client.State;
-            if (response == QuorumCheckResult.Succeeded || (response != QuorumCheckResult.Broken && ReferenceEquals(asked, client.Session)))
+            if (response == QuorumCheckResult.Succeeded || limit.IsCancellationRequested
+                || (response != QuorumCheckResult.Broken && ReferenceEquals(asked, client.Session)))
+            {
                 return (state, response);
+            }
         }
 
         return (client.State, QuorumCheckResult.Broken);
     }
 
-    private async Task<QuorumCheckResult> CheckAsync(CancellationToken cancellationToken)
+    private async Task<QuorumCheckResult> CheckAsync(CancellationToken limit)
     {
         try
         {
-            return await client.Quorum.CheckAsync().WaitAsync(QuorumTimeout, client.Time.Timeouts, cancellationToken);
+            return await client.Quorum.CheckAsync().WaitAsync(QuorumTimeout, client.Time.Timeouts, limit);
         }
-        catch (TimeoutException)
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {
             return QuorumCheckResult.Late;
         }

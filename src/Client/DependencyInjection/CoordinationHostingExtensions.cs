@@ -35,8 +35,8 @@ public static class CoordinationHostingExtensions
     /// Prefer <c>builder.AddCoordination()</c> from Coordination.Recipes, unless the connection string has another name, as with Aspire.
     /// </para>
     /// <para>
-    /// The health check is unhealthy while the client has no session. To report another status, set
-    /// <see cref="CoordinationClientSettings.DisableHealthChecks"/> and call <see cref="CoordinationBuilderExtensions.AddHealthCheck"/>.
+    /// The health check is degraded while the client has no session. To report another status, pass it to
+    /// <see cref="CoordinationBuilderExtensions.AddHealthCheck"/>.
     /// </para>
     /// <para>The client emits traces and metrics. To collect them, subscribe to them, even if you use Aspire's ServiceDefaults:</para>
     /// <code>

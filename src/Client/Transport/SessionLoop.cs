@@ -84,6 +84,8 @@ internal sealed class SessionLoop
 
     public CertificateRenewal? Renewal => _connector.Renewal;
 
+    public CertificateTrial? CertificateTrial => _connector.Trial;
+
     /// <inheritdoc cref="SessionDriver.Ticket"/>
     public SessionTicket? Ticket => _driver.Ticket;
 

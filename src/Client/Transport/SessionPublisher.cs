@@ -17,6 +17,7 @@ internal sealed class SessionPublisher
     private DeadlineCell _deadline = new();
     private volatile SessionInfo _session;
     private int _historyResets;
+    private bool _hasBeenDisconnected;
 
     /// <summary>Starts without a session, and reports the requested timeout until a server has negotiated one.</summary>
     public SessionPublisher(TimeSpan requestedTimeout, IClientClock clock, ILogger log)
@@ -52,6 +53,12 @@ internal sealed class SessionPublisher
     public SessionState State => _changes.Latest.State;
 
     public IObservable<SessionChange> Changes => _changes;
+
+    /// <summary>
+    /// Whether rejected credentials closed the client before or on its first connection. A server checks some credentials only after it has
+    /// created the session.
+    /// </summary>
+    public bool WasRefusedAtStart { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>
     /// The number of times that the servers lost data that this client had seen. Zxids from before and after such a loss are not
@@ -137,6 +144,7 @@ internal sealed class SessionPublisher
 
     public void Closed(string? authenticationFailure)
     {
+        WasRefusedAtStart |= authenticationFailure is not null && !_hasBeenDisconnected;
         Renew();
         CancelLostToken();
         _changes.Publish(new(SessionState.Closed, _session));
@@ -154,7 +162,7 @@ internal sealed class SessionPublisher
         lock (_gate)
         {
             if (_connected.Task.IsCompleted)
-                _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                (_connected, _hasBeenDisconnected) = (new(TaskCreationOptions.RunContinuationsAsynchronously), true);
         }
     }
 

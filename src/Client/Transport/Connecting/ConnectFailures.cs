@@ -13,6 +13,15 @@ internal sealed class ConnectFailures
     /// <summary>The server in the client's own application, or null.</summary>
     public IHostedServer? HostedServer { get; set; }
 
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_last)
+                return _last.Count == 0;
+        }
+    }
+
     /// <summary>Sets a sentence that follows the failures until they are cleared.</summary>
     public void Advise(string advice) => _advice = " " + advice;
 

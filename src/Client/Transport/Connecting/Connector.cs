@@ -38,6 +38,7 @@ internal sealed class Connector
         Plan = new(session, new(options, wake.Wake), _hosts.LastGood, Random.Shared);
         Tls = TlsSettings.Of(options.Tls, services?.ConfigureTls);
         Renewal = Tls?.Certificate is { } file ? new(Tls, file, inbox, time, log) : null;
+        Trial = Tls?.Certificate is null ? null : new(Tls, time.Timeouts);
         _timers = new(time.PauseClock, wake.Wake);
         _retry = new(services?.ConfigureRetry, _timers, Failures, inbox, ioLock, Plan.PassIsDue);
         _probes = new(Tls is not null, options.MaxReplySize);
@@ -53,6 +54,8 @@ internal sealed class Connector
     public TlsSettings? Tls { get; }
 
     public CertificateRenewal? Renewal { get; }
+
+    public CertificateTrial? Trial { get; }
 
     /// <summary>The connection that is being opened.</summary>
     public ServerConnection? Attempt { get; private set; }
@@ -146,7 +149,11 @@ internal sealed class Connector
         }
 
         if (suspect is not null && connection is { Stage: ConnectionStage.Handshaking, Failure.Length: > 0 })
+        {
+            Trial!.Suspect(connection);
             Failures.Advise(Renewal!.AdviceFor(suspect));
+        }
+
         Failures.Add(connection.EndPoint.ToString(), reason);
         Plan.AttemptFailed(afterTls);
     }

@@ -86,7 +86,7 @@ public sealed class OrdinaryHostTests : HostFixture
         Task<HealthStatus> probe = HealthAsync(host);
         await clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(250));
 
-        Assert.Equal(HealthStatus.Unhealthy, await probe.WaitAsync(Hang.Limit));
+        Assert.Equal(HealthStatus.Degraded, await probe.WaitAsync(Hang.Limit));
         link.Restore();
         await RecipeFixture.UntilAsync(async () => await HealthAsync(host) == HealthStatus.Healthy, "the host is healthy");
         Assert.Equal("code", builder.Configuration["a"]);

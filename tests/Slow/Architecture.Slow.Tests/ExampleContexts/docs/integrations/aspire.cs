@@ -1,5 +1,4 @@
 global using Aspire.Hosting;
-global using Microsoft.Extensions.Diagnostics.HealthChecks;
 global using static ExampleContext;
 
 static class ExampleContext
