@@ -18,14 +18,17 @@ namespace Coordination.AspNetCore;
 internal sealed class PackageSetup : IStartupFilter
 {
     /// <summary><c>Coordination.Recipes</c> calls this method by name, so that applications do not have to. Do not rename it.</summary>
-    public static void Register(IServiceCollection services)
+    public static void Register(IServiceCollection services, bool isDefaultClient)
     {
+        FallbackExceptionHandler.Register(services);
+        if (!isDefaultClient)
+            return;
+
         services.MarkRegistered<RequestLocks>().TryAddScoped<RequestLocks>();
         services.TryAddScoped<IDistributedLockHandle, InjectedHandle>();
         services.TryAddScoped<IRequestLocks>(static scope => scope.GetRequiredService<RequestLocks>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, PackageSetup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IApiDescriptionProvider, LockResponses>());
-        ProblemJson.Register(services);
     }
 
     public static InvalidOperationException NotRegistered() =>

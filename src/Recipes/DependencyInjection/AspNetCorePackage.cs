@@ -12,5 +12,5 @@ internal static class AspNetCorePackage
     private static readonly MethodInfo? Register =
         Type.GetType("Coordination.AspNetCore.PackageSetup, Coordination.AspNetCore", throwOnError: false)?.GetMethod("Register");
 
-    public static void AddTo(IServiceCollection services) => Register?.Invoke(null, [services]);
+    public static void AddTo(IServiceCollection services, bool isDefaultClient) => Register?.Invoke(null, [services, isDefaultClient]);
 }

@@ -140,11 +140,11 @@ public static class CoordinationRecipesBuilderExtensions
             .Validate(static o => ZnodePath.Violation(o.BasePath) is null, "LockOptions.BasePath is not a valid znode path.")
             .ValidateOnStart();
         services.AddRecipeOptions<LockOptions>(name, configure: null, static o => LockOptions.HoldTimeViolation(o.MaximumHoldTime));
+        AspNetCorePackage.AddTo(services, isDefaultClient: key is null);
         if (key is null)
         {
             services.MarkRegistered<RecipeContext>().TryAddSingleton(s => NewContext(s, s.GetRequiredService<ICoordinationClient>(), name));
             services.TryAddSingleton<IDistributedLockProvider>(s => NewLocks(s, key, name));
-            AspNetCorePackage.AddTo(services);
         }
         else
         {

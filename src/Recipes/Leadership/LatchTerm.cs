@@ -103,8 +103,13 @@ internal sealed class LatchTerm : LeaderTerm
     /// <summary>Cancels the tokens of a holder that may still be working. No loss is logged or counted.</summary>
     public void CancelWork()
     {
-        if (!HasResigned)
-            _hold.Loss.Cancel();
+        if (HasResigned)
+            return;
+
+        // A request that disposes its own latch has finished its work, and has lost nothing.
+        if (_hold.Loss.InRequest is { IsInCurrentRequest: true } entry)
+            entry.Released();
+        _hold.Loss.Cancel();
     }
 
     /// <summary>Cancels the holder's work, and resigns without waiting for it.</summary>

@@ -44,6 +44,10 @@ internal sealed class QueueItem(
 
     public async ValueTask DisposeAsync()
     {
+        if (HandleLostToken.IsCancellationRequested && !HasEnded)
+            LostHandleScope.RecordLoss(itemLock.Loss.InRequest);
+        else
+            itemLock.Loss.InRequest?.Forget();
         await LeaveContext.Now();
         await context.Cleanups.WaitAsync(itemLock.ReleaseAsync());
     }

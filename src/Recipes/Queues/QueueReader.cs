@@ -154,6 +154,8 @@ internal sealed class QueueReader : IDisposable
         {
             if (item is null)
                 _ = itemLock.ReleaseAsync();
+            else
+                itemLock.Loss.InRequest = LostHandleScope.Acquired(item.Path, item.HandleLostToken);
         }
 
         return item;

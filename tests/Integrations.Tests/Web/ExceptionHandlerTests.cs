@@ -75,18 +75,16 @@ public sealed class ExceptionHandlerTests(ServerFixture server) : IClassFixture<
             app.Services.GetFakeLogCollector().GetSnapshot().Where(static log => log.Id.Name == "RequestInterrupted").Select(static log => log.Exception));
     }
 
-    [Theory]
-    [InlineData(false, HttpStatusCode.InternalServerError)]
-    [InlineData(true, HttpStatusCode.ServiceUnavailable)]
-    public async Task A_handlers_own_lock_gives_503_during_an_outage_only_if_the_application_opts_in(bool optsIn, HttpStatusCode expected)
+    [Fact]
+    public async Task A_handlers_own_lock_gives_503_during_an_outage()
     {
-        await using var app = new LockedApplication { HandlesExceptions = optsIn };
+        await using var app = new LockedApplication();
         await app.InitializeAsync();
         await app.Link.RefuseAsync();
 
         Task<HttpResponseMessage> response = app.Http.GetAsync("/api/own-lock");
         await app.Clock.AdvanceUntilAsync(response, TimeSpan.FromSeconds(1));
 
-        Assert.Equal(expected, (await response).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await response).StatusCode);
     }
 }

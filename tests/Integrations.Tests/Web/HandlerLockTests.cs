@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>The locks that a handler takes itself, in an application with <c>AddExceptionHandler</c>.</summary>
+/// <summary>The locks that a handler takes itself.</summary>
 public sealed class HandlerLockTests : IAsyncLifetime
 {
-    private readonly LockedApplication _app = new() { HandlesExceptions = true };
+    private readonly LockedApplication _app = new();
 
     private HandlerGate Gate => _app.Services.GetRequiredService<HandlerGate>();
 

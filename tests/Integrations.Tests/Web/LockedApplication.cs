@@ -36,8 +36,6 @@ public sealed class LockedApplication : IAsyncLifetime
     /// <summary>Changes the services before the application is built.</summary>
     public Action<IServiceCollection>? Configure { get; set; }
 
-    public bool HandlesExceptions { get; init; }
-
     public IServiceProvider Services => _app.Services;
 
     public static WebApplicationBuilder NewBuilder()
@@ -54,9 +52,7 @@ public sealed class LockedApplication : IAsyncLifetime
         Link = _server.Server.OpenLink();
         Other = ServerFixture.Connect(_server.Server.ConnectionString + "/shop");
         WebApplicationBuilder builder = NewBuilder();
-        ICoordinationBuilder coordination = builder.AddCoordination(Link.ConnectionString + "/shop").UseTestClock(Clock);
-        if (HandlesExceptions)
-            coordination.AddExceptionHandler();
+        builder.AddCoordination(Link.ConnectionString + "/shop").UseTestClock(Clock);
         builder.Services.AddSingleton<TimeProvider>(Clock).AddSingleton<HandlerGate>().AddAuthorization().AddAuthentication().AddBearerToken();
         builder.Services.AddRouting().AddControllers().AddApplicationPart(typeof(OrdersController).Assembly);
         builder.Services.AddEndpointsApiExplorer();

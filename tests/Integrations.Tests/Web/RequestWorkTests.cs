@@ -60,7 +60,7 @@ public sealed class RequestWorkTests : IAsyncDisposable
         Task<HttpResponseMessage> response = _app.Http.GetAsync("/api/orders/7/by-hand");
         await Gate.Entered.Task.WaitAsync(Hang.Limit);
 
-        Assert.Null(await WorkOfAsync("by-hand"));
+        Assert.Equal(LockWorkKind.Handler, (await WorkOfAsync("by-hand"))?.Kind);
         await FinishAsync(response);
     }
 

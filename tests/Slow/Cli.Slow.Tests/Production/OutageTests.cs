@@ -10,7 +10,7 @@ namespace Coordination.Cli.Slow.Tests.Production;
 [Collection(nameof(Exclusive))]
 public sealed class OutageTests
 {
-    // A health check that waits for a connection takes the whole ConnectTimeout, and so fails a readiness probe.
+    // A health check that waited for a connection would take the whole ConnectTimeout, and so fail a readiness probe.
     private static readonly TimeSpan ProbeTimeout = new CoordinationOptions().ConnectTimeout * 0.8;
     private static readonly TimeSpan Outage = new CoordinationOptions().SessionTimeout * 1.25;
 
@@ -34,11 +34,13 @@ public sealed class OutageTests
         Assert.True(await production.Members[1].StopAsync(Hang.Limit));
         await Task.WhenAll(OutlastSessionAsync(running[0], "/vat", "21"), OutlastSessionAsync(running[1], "/vat", "7"));
         Assert.Equal("Degraded", await running[0].GetAsync("/billing"));
+        await AssertLockIsUnavailableAsync(running[0]);
 
         ProductionApplication[] restarted = await Task.WhenAll(orders.StartAsync(), billing.StartAsync());
         await AssertServesAsync(restarted[0], "/vat", "21");
         await AssertServesAsync(restarted[1], "/vat", "7");
         await AssertServesAsync(restarted[0], "/alive", "Healthy");
+        await AssertLockIsUnavailableAsync(restarted[0]);
         Assert.Equal("imported", await File.ReadAllTextAsync(production.Directory.Combine("orders/catalog"), Cancellation));
 
         await production.RestartMemberAsync(1);
@@ -129,6 +131,9 @@ public sealed class OutageTests
             },
             () => application.Process.Output);
     }
+
+    private static async Task AssertLockIsUnavailableAsync(ProductionApplication application) => Assert.Contains(
+        "\"status\":503", (await Assert.ThrowsAsync<HttpRequestException>(() => application.GetAsync("/accounts/1"))).Message, StringComparison.Ordinal);
 
     private static async Task AssertServesAsync(ProductionApplication application, string path, string expected)
     {

@@ -34,12 +34,14 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     [InlineData("Endpoint")]
     public async Task An_order_is_paid_only_while_its_lock_is_free(string example) => await AssertLocksAsync(await StartAsync(programs.PathOf(example)));
 
-    [Fact]
-    public async Task The_first_example_answers_503_in_an_outage_that_begins_during_or_before_its_work()
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Development")]
+    public async Task The_first_example_answers_503_in_an_outage_that_begins_during_or_before_its_work(string environment)
     {
         // The session is shorter than the example's one second of work, so the outage costs the lock.
         Uri address = await StartAsync(
-            programs.PathOf("Lock"), "Production", "--Coordination:SessionTimeout=00:00:00.7", "--Logging:LogLevel:Coordination.Recipes=Debug");
+            programs.PathOf("Lock"), environment, "--Coordination:SessionTimeout=00:00:00.7", "--Logging:LogLevel:Coordination.Recipes=Debug");
         await WaitUntilPaidAsync();
 
         Task<string> during = PayAsync(address, 8, HttpStatusCode.ServiceUnavailable);

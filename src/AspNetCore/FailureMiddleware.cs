@@ -1,0 +1,74 @@
+using System.Net.Mime;
+using Coordination.Recipes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Diagnostics;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Coordination.AspNetCore;
+
+/// <summary>
+/// The outermost middleware. It tracks the locks that a request takes, answers the SDK's exceptions that nothing else has handled, and
+/// aborts a response that a lost lock has cut short.
+/// </summary>
+internal sealed class FailureMiddleware : IStartupFilter
+{
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(InvokeAsync));
+
+    private static async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        using var handles = LostHandleScope.Enter(static features => IsStreaming((IFeatureCollection)features), context.Features);
+        using var label = WorkLabel.Enter(static features => RequestWork.LabelOf((IFeatureCollection)features), context.Features);
+        try
+        {
+            await next(context);
+        }
+        catch (Exception e) when (FailureResponse.For(context, FirstFailure(context) ?? e) is { } response)
+        {
+            await response.WriteAsync();
+            return;
+        }
+
+        if (FirstFailure(context) is { } failure)
+        {
+            // The error page does not accept the request's method.
+            if (context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed && FailureResponse.For(context, failure) is { } response)
+                await response.WriteAsync();
+        }
+        else if (handles.IsResponseCutShort && ReportsSuccess(context))
+        {
+            if (FailureResponse.For(context, new LockLostException("The request lost its lock while it produced its response.")) is { } response)
+                await response.WriteAsync();
+            else
+                context.Abort();
+        }
+    }
+
+    /// <summary>The exception that <c>UseExceptionHandler</c> caught, if any. That middleware throws another one if its page is missing.</summary>
+    private static Exception? FirstFailure(HttpContext context) => context.Features.Get<IExceptionHandlerFeature>()?.Error;
+
+    /// <summary>
+    /// Whether the handler has begun a body whose end the client cannot verify. Any of the request's tasks can call this, so it avoids the
+    /// caches of <c>HttpContext</c>.
+    /// </summary>
+    private static bool IsStreaming(IFeatureCollection features) =>
+        features.Get<IHttpResponseFeature>() is { Headers.ContentLength: null } response
+        && (response.HasStarted
+            || AnnouncesBody(response.Headers.ContentType)
+            || features.Get<IHttpResponseBodyFeature>()?.Writer is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 });
+
+    /// <summary>
+    /// After a content type, the first rows can be in the handler's own buffer. Plain text and JSON prove nothing, because ASP.NET Core and
+    /// middleware set those types before the handler has a result.
+    /// </summary>
+    private static bool AnnouncesBody(string? contentType) =>
+        contentType?.Split(';')[0].Trim().ToLowerInvariant() is not (null or MediaTypeNames.Text.Plain or MediaTypeNames.Application.Json);
+
+    /// <summary>Over HTTP/2 and HTTP/3, a WebSocket has the status 200. So has a gRPC error, whose own status is a trailer.</summary>
+    private static bool ReportsSuccess(HttpContext context) =>
+        context.Response.StatusCode is >= 200 and <= 299
+        && !HttpMethods.IsConnect(context.Request.Method)
+        && (context.Response.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) != true
+            || context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers["grpc-status"].ToString() == "0");
+}
