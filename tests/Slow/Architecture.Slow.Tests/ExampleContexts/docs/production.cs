@@ -1,1 +1,0 @@
-global using Microsoft.Extensions.Diagnostics.HealthChecks;
