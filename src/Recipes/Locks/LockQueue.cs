@@ -52,8 +52,8 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     public string? TraceId => ActivityContext.TryParse(TraceParent, traceState: null, out ActivityContext trace) ? trace.TraceId.ToHexString() : null;
 
     /// <summary>
-    /// Gets what the owner needs the lock for, or <see langword="null"/> if it is not known. <c>RequireLock</c>, scheduled jobs and
-    /// <c>AddExceptionHandler</c> store it with the default <see cref="LockOptions.Identity"/>.
+    /// Gets what the owner needs the lock for, or <see langword="null"/> if it is not known. Scheduled jobs and, with
+    /// <c>Coordination.AspNetCore</c>, HTTP requests store it with the default <see cref="LockOptions.Identity"/>.
     /// </summary>
     public LockWork? Work { get; init; }
 

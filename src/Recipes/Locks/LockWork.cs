@@ -13,7 +13,7 @@ public enum LockWorkKind
     Job,
 
     /// <summary>
-    /// An HTTP request whose own code took the lock, in an application with <c>AddExceptionHandler</c>. It may hold the lock for any time.
+    /// An HTTP request whose own code took the lock, in an application with <c>Coordination.AspNetCore</c>. It may hold the lock for any time.
     /// </summary>
     Handler,
 }

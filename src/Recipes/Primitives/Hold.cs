@@ -111,6 +111,8 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
         var hold = new Hold(context, queue, contender, session, recipe, sessionHold);
         contender.Ticket?.Add(hold);
+        if (recipe != RecipeNames.SemaphoreEntryLock)
+            hold.Loss.InRequest = LostHandleScope.Acquired(queue.Path, hold.HandleLostToken);
         hold.Start(policy);
         context.Logger.HoldAcquired(contender.Path, contender.Czxid);
         return hold;
@@ -156,7 +158,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     {
         Task release = ReleaseAsync();
         if (HandleLostToken.IsCancellationRequested || !IsReleased)
-            LostHandleScope.RecordLoss();
+            LostHandleScope.RecordLoss(Loss.InRequest);
         return new(release);
     }
 

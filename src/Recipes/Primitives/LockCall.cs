@@ -85,7 +85,7 @@ internal sealed record LockCall(RecipeContext Context, ZnodePath Path, Acquisiti
             {
                 // Release in the background, because the timeout may have elapsed and the client may be disconnected.
                 if (!complete)
-                    holds.ForEach(static hold => _ = hold.ReleaseAsync());
+                    holds.ForEach(static hold => _ = hold.DisposeAsync().AsTask());
             }
         }
     }

@@ -35,6 +35,9 @@ internal sealed class LossSignal
     /// <summary>Whether <see cref="HoldTimeLimit"/> canceled the token, which does not end ownership.</summary>
     public bool IsOverdue { get; set; }
 
+    /// <summary>The handle's record in the HTTP request that acquired it, if any.</summary>
+    public LostHandleScope.Entry? InRequest { get; set; }
+
     /// <summary>
     /// Arranges for a source to be canceled when <see cref="Token"/> is. Dispose the result before you dispose the source.
     /// </summary>
@@ -67,6 +70,7 @@ internal sealed class LossSignal
     /// <summary>Unregisters from the session's lost token, which would otherwise keep undisposed sources alive.</summary>
     public void Detach()
     {
+        InRequest?.Released();
         lock (_gate)
         {
             _isDetached = true;
