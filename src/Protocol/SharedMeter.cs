@@ -4,34 +4,35 @@ using System.Runtime.CompilerServices;
 
 namespace Coordination.Protocol;
 
-/// <summary>The meter of all clients, or of all servers, that have no <see cref="IMeterFactory"/>.</summary>
+/// <summary>The instruments of all clients, all recipes or all servers that have no <see cref="IMeterFactory"/>.</summary>
 /// <remarks>
-/// When a meter is disposed, OpenTelemetry stops listening to every existing instrument with the same names. So this meter is never
-/// disposed, and it is replaced after a host has disposed its own.
+/// When a meter is disposed, OpenTelemetry stops listening to every existing instrument with the same names. So this meter is disposed only
+/// together with a host's, and is replaced at once. Its users read <see cref="Current"/> for each measurement.
 /// </remarks>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It lives as long as the process.")]
-internal sealed class SharedMeter
+internal sealed class SharedMeter<TInstruments>
+    where TInstruments : class
 {
     private readonly string _name;
+    private readonly Func<Meter, TInstruments> _publish;
     private readonly Lock _gate = new();
     private readonly MeterListener _disposals = new();
     private readonly ConditionalWeakTable<Meter, Instrument> _watched = [];
-    private volatile Meter? _current;
+    private Meter? _meter;
+    private volatile TInstruments? _current;
 
-    public SharedMeter(string name)
+    /// <param name="name">The name of the meter.</param>
+    /// <param name="publish">Creates the instruments on a new meter.</param>
+    public SharedMeter(string name, Func<Meter, TInstruments> publish)
     {
-        _name = name;
-        _disposals.MeasurementsCompleted = (_, _) => _current = null;
+        (_name, _publish) = (name, publish);
+        _disposals.MeasurementsCompleted = (_, _) => Replace();
     }
 
-    public Meter Current
-    {
-        get
-        {
-            lock (_gate)
-                return _current ??= new(_name);
-        }
-    }
+    /// <summary>Raised after <see cref="Current"/> has been replaced.</summary>
+    public event EventHandler? Replaced;
+
+    public TInstruments Current => _current ?? Create();
 
     /// <summary>Replaces <see cref="Current"/> when the meter of this instrument is disposed.</summary>
     public void ReplaceAfter(Instrument instrument)
@@ -39,5 +40,26 @@ internal sealed class SharedMeter
         // Enabling an instrument a second time would also raise the event.
         if (_watched.TryAdd(instrument.Meter, instrument))
             _disposals.EnableMeasurementEvents(instrument);
+    }
+
+    private TInstruments Create()
+    {
+        lock (_gate)
+            return _current ??= _publish(_meter ??= new(_name));
+    }
+
+    private void Replace()
+    {
+        lock (_gate)
+        {
+            if (_meter is null)
+                return;
+
+            // The host's other instruments may not have ended yet. Disposing first ends the streams that they share with this meter, so the
+            // new instruments get streams of their own.
+            _meter.Dispose();
+            _current = _publish(_meter = new(_name));
+            Replaced?.Invoke(this, EventArgs.Empty);
+        }
     }
 }

@@ -1,18 +1,16 @@
 using System.Diagnostics.Metrics;
-using System.Runtime.CompilerServices;
 
 namespace Coordination.Client;
 
-/// <summary>The gauges of one meter. A gauge cannot be removed from its meter, so the meter's clients share one set of them.</summary>
+/// <summary>The gauges of the clients that share a meter.</summary>
 internal sealed class ClientGauges
 {
-    private static readonly ConditionalWeakTable<Meter, ClientGauges> OfMeters = [];
     private static readonly SessionState[] States = Enum.GetValues<SessionState>();
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Source> _clients = [];
 
-    private ClientGauges(Meter meter)
+    public ClientGauges PublishOn(Meter meter)
     {
         meter.CreateObservableGauge(
             "coordination.client.session.state", () => Clients().SelectMany(StateOf), "{session}",
@@ -25,9 +23,8 @@ internal sealed class ClientGauges
         meter.CreateObservableGauge(
             "coordination.client.deletes.pending", () => Read(static client => client.Metrics.PendingDeletes), "{delete}",
             "Number of pending guaranteed deletes.");
+        return this;
     }
-
-    public static ClientGauges Of(Meter meter) => OfMeters.GetValue(meter, static created => new(created));
 
     /// <summary>Reports a client until the result is disposed. The <paramref name="tags"/> distinguish it from others, and can be empty.</summary>
     public IDisposable Add(SessionLoop loop, ClientMetrics metrics, KeyValuePair<string, object?>[] tags)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using Coordination.Protocol;
 
 namespace Coordination.Client;
@@ -16,14 +17,13 @@ internal sealed class ClientMetrics : IDisposable
         HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
     };
 
-    private static readonly SharedMeter Shared = new(CoordinationDiagnostics.MeterName);
+    private static readonly ClientGauges SharedGauges = new();
+    private static readonly SharedMeter<Instruments> Shared = new(CoordinationDiagnostics.MeterName, static meter => new(meter, SharedGauges));
+    private static readonly ConditionalWeakTable<Meter, Lazy<Instruments>> OfMeters = [];
 
     private readonly KeyValuePair<string, object?>[] _client;
-    private readonly Meter? _meter;
-    private readonly Histogram<double>? _duration;
-    private readonly Counter<long>? _reconnects;
-    private readonly Counter<long>? _lostSessions;
-    private readonly Counter<long>? _unknownOutcomes;
+    private readonly Instruments? _own;
+    private readonly ClientGauges? _shownIn;
     private int _pendingDeletes;
     private IDisposable? _gauges;
 
@@ -37,24 +37,23 @@ internal sealed class ClientMetrics : IDisposable
         if (disabled)
             return;
 
-        _meter = factory?.Create(CoordinationDiagnostics.MeterName) ?? Shared.Current;
-        _duration = _meter.CreateHistogram(
-            "coordination.client.operation.duration", "s", "Duration of client operations.", tags: null, DurationBuckets);
-        _reconnects = _meter.CreateCounter<long>(
-            "coordination.client.reconnects", "{connection}", "Number of connections established after a connection loss.");
-        _lostSessions = _meter.CreateCounter<long>(
-            "coordination.client.sessions.lost", "{session}", "Number of sessions that expired or were presumed lost.");
-        _unknownOutcomes = _meter.CreateCounter<long>(
-            "coordination.client.outcomes.unknown", "{write}", "Number of writes whose outcome is unknown because the response was lost.");
         if (factory is not null)
-            Shared.ReplaceAfter(_lostSessions);
+        {
+            // A gauge cannot be removed from its meter, so the meter's clients share one set of instruments.
+            _own = OfMeters.GetValue(factory.Create(CoordinationDiagnostics.MeterName), static meter => new(() => new(meter, new()))).Value;
+            Shared.ReplaceAfter(_own.LostSessions);
+        }
+
+        _shownIn = (_own ?? Shared.Current).Gauges;
     }
 
-    public bool MeasuresDuration => _duration is { Enabled: true };
+    public bool MeasuresDuration => Current is { Duration.Enabled: true };
 
     public int PendingDeletes => Volatile.Read(ref _pendingDeletes);
 
-    public void Show(SessionLoop loop) => _gauges = _meter is null ? null : ClientGauges.Of(_meter).Add(loop, this, _client);
+    private Instruments? Current => _shownIn is null ? null : _own ?? Shared.Current;
+
+    public void Show(SessionLoop loop) => _gauges = _shownIn?.Add(loop, this, _client);
 
     /// <summary>Records the duration of an operation.</summary>
     /// <param name="error">The exception type or the server's error code, or null on success.</param>
@@ -68,7 +67,7 @@ internal sealed class ClientMetrics : IDisposable
             tags.Add("error.type", error);
         try
         {
-            _duration!.Record(elapsed.TotalSeconds, tags);
+            Current!.Duration.Record(elapsed.TotalSeconds, tags);
         }
         catch (Exception)
         {
@@ -76,11 +75,11 @@ internal sealed class ClientMetrics : IDisposable
         }
     }
 
-    public void Reconnected() => Count(_reconnects);
+    public void Reconnected() => Count(Current?.Reconnects);
 
-    public void SessionLost() => Count(_lostSessions);
+    public void SessionLost() => Count(Current?.LostSessions);
 
-    public void OutcomeUnknown() => Count(_unknownOutcomes);
+    public void OutcomeUnknown() => Count(Current?.UnknownOutcomes);
 
     /// <summary>Adds 1 when a guaranteed delete begins, or -1 when it ends.</summary>
     public void PendingDelete(int change) => Interlocked.Add(ref _pendingDeletes, change);
@@ -98,5 +97,22 @@ internal sealed class ClientMetrics : IDisposable
         {
             // A failing listener must not affect the session.
         }
+    }
+
+    private sealed class Instruments(Meter meter, ClientGauges gauges)
+    {
+        public Histogram<double> Duration { get; } = meter.CreateHistogram(
+            "coordination.client.operation.duration", "s", "Duration of client operations.", tags: null, DurationBuckets);
+
+        public Counter<long> Reconnects { get; } = meter.CreateCounter<long>(
+            "coordination.client.reconnects", "{connection}", "Number of connections established after a connection loss.");
+
+        public Counter<long> LostSessions { get; } = meter.CreateCounter<long>(
+            "coordination.client.sessions.lost", "{session}", "Number of sessions that expired or were presumed lost.");
+
+        public Counter<long> UnknownOutcomes { get; } = meter.CreateCounter<long>(
+            "coordination.client.outcomes.unknown", "{write}", "Number of writes whose outcome is unknown because the response was lost.");
+
+        public ClientGauges Gauges { get; } = gauges.PublishOn(meter);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Coordination.Client;
+using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
@@ -23,90 +24,58 @@ internal sealed class RecipeMetrics
     private static readonly ConcurrentDictionary<string, long> Failing = new(StringComparer.Ordinal);
     private static readonly ConcurrentDictionary<string, long> Owned = new(StringComparer.Ordinal);
 
+    private static readonly SharedMeter<Instruments> WithoutHost = new(MeterName, static meter => new(meter));
+
     /// <summary>The metrics of recipes that are created from a client without dependency injection.</summary>
-    public static readonly RecipeMetrics Shared = new(new Meter(MeterName));
+    public static readonly RecipeMetrics Shared = new(WithoutHost);
 
-    public static readonly RecipeMetrics None = new();
+    public static readonly RecipeMetrics None = new(shared: null);
 
-    private readonly Histogram<double>? _wait;
-    private readonly Histogram<double>? _hold;
-    private readonly Counter<long>? _lost;
-    private readonly Counter<long>? _broken;
-    private readonly Histogram<double>? _jobDuration;
-    private readonly Histogram<double>? _jobDelay;
-    private readonly Counter<long>? _jobAbandoned;
+    private readonly Instruments? _own;
+    private readonly SharedMeter<Instruments>? _shared;
 
     public RecipeMetrics(IMeterFactory factory)
-        : this(factory.Create(new MeterOptions(MeterName)))
     {
+        _own = new(factory.Create(new MeterOptions(MeterName)));
+        WithoutHost.ReplaceAfter(_own.JobAbandoned);
     }
 
-    private RecipeMetrics()
+    private RecipeMetrics(SharedMeter<Instruments>? shared)
     {
+        _shared = shared;
+
+        // Publish the instruments now, so that a listener knows them before the first measurement.
+        _ = Current;
     }
 
-    private RecipeMetrics(Meter meter)
-    {
-        _wait = meter.CreateHistogram<double>(
-            "coordination.lock.wait.duration",
-            "s",
-            "Time spent waiting for a lock, lease or leadership, whether or not it was acquired.",
-            tags: null,
-            Durations);
-        _hold = meter.CreateHistogram<double>(
-            "coordination.lock.hold.duration",
-            "s",
-            "Time from acquiring a lock, lease or leadership until it was released or lost.",
-            tags: null,
-            Durations);
-        _lost = meter.CreateCounter<long>(
-            "coordination.lock.lost", "{hold}", "Number of locks, leases and leadership terms that were lost before they were released.");
-        _broken = meter.CreateCounter<long>(
-            "coordination.discovery.broken_entries", "{entry}", "Number of service entries skipped because they could not be parsed.");
-        _jobDuration = meter.CreateHistogram<double>(
-            "coordination.job.duration", "s", "Duration of an attempt of a scheduled job.", tags: null, Durations);
-        _jobDelay = meter.CreateHistogram<double>(
-            "coordination.job.delay", "s", "Time from an occurrence of a scheduled job until its first attempt started.", tags: null, Durations);
-        _jobAbandoned = meter.CreateCounter<long>(
-            "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
-        meter.CreateObservableUpDownCounter(
-            "coordination.work.failing",
-            static () => Failing.Select(static total => new Measurement<long>(total.Value, Tag("coordination.recipe", total.Key))),
-            "{worker}",
-            "Number of elected services and partitions that keep failing on this instance.");
-        meter.CreateObservableUpDownCounter(
-            "coordination.partitions.owned",
-            static () => Owned.Select(static total => new Measurement<long>(total.Value)),
-            "{partition}",
-            "Number of partitions that are assigned to this instance.");
-    }
+    private Instruments? Current => _own ?? _shared?.Current;
 
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
 
     /// <summary>Records the duration of a wait. <paramref name="recipe"/> is one of <see cref="RecipeNames"/>.</summary>
     public void Waited(string recipe, bool acquired, TimeSpan elapsed) =>
-        Record(_wait, elapsed, Tag("coordination.recipe", recipe), Tag("coordination.outcome", Outcome(acquired)));
+        Record(Current?.Wait, elapsed, Tag("coordination.recipe", recipe), Tag("coordination.outcome", Outcome(acquired)));
 
-    public void Held(string recipe, TimeSpan elapsed) => Record(_hold, elapsed, Tag("coordination.recipe", recipe));
+    public void Held(string recipe, TimeSpan elapsed) => Record(Current?.Hold, elapsed, Tag("coordination.recipe", recipe));
 
     public void Lost(string recipe, HoldLoss cause) =>
-        Count(_lost, Tag("coordination.recipe", recipe), Tag("coordination.cause", cause switch
+        Count(Current?.Lost, Tag("coordination.recipe", recipe), Tag("coordination.cause", cause switch
         {
             HoldLoss.Session => "session",
             HoldLoss.Deleted => "deleted",
             _ => "suspended",
         }));
 
-    public void BrokenEntry() => Count(_broken);
+    public void BrokenEntry() => Count(Current?.Broken);
 
     /// <summary>Records how late a scheduled run started. The set of job names is fixed at startup, so the name is a safe tag.</summary>
-    public void JobStarted(string job, TimeSpan delay) => Record(_jobDelay, delay, Tag("coordination.job.name", job));
+    public void JobStarted(string job, TimeSpan delay) => Record(Current?.JobDelay, delay, Tag("coordination.job.name", job));
 
     public void JobEnded(string job, string outcome, TimeSpan elapsed) =>
-        Record(_jobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
+        Record(Current?.JobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
 
     /// <summary>Counts a scheduled run that was abandoned because its instance repeatedly crashed or lost the job's lock.</summary>
-    public void JobAbandoned(string job) => Count(_jobAbandoned, Tag("coordination.job.name", job));
+    public void JobAbandoned(string job) => Count(Current?.JobAbandoned, Tag("coordination.job.name", job));
 
     public void FailingChanged(string recipe, int change) => Add(Failing, recipe, change);
 
@@ -143,4 +112,48 @@ internal sealed class RecipeMetrics
     }
 
     private static KeyValuePair<string, object?> Tag(string key, object? value) => new(key, value);
+
+    private sealed class Instruments(Meter meter)
+    {
+        public Histogram<double> Wait { get; } = meter.CreateHistogram<double>(
+            "coordination.lock.wait.duration",
+            "s",
+            "Time spent waiting for a lock, lease or leadership, whether or not it was acquired.",
+            tags: null,
+            Durations);
+
+        public Histogram<double> Hold { get; } = meter.CreateHistogram<double>(
+            "coordination.lock.hold.duration",
+            "s",
+            "Time from acquiring a lock, lease or leadership until it was released or lost.",
+            tags: null,
+            Durations);
+
+        public Counter<long> Lost { get; } = meter.CreateCounter<long>(
+            "coordination.lock.lost", "{hold}", "Number of locks, leases and leadership terms that were lost before they were released.");
+
+        public Counter<long> Broken { get; } = meter.CreateCounter<long>(
+            "coordination.discovery.broken_entries", "{entry}", "Number of service entries skipped because they could not be parsed.");
+
+        public Histogram<double> JobDuration { get; } = meter.CreateHistogram<double>(
+            "coordination.job.duration", "s", "Duration of an attempt of a scheduled job.", tags: null, Durations);
+
+        public Histogram<double> JobDelay { get; } = meter.CreateHistogram<double>(
+            "coordination.job.delay", "s", "Time from an occurrence of a scheduled job until its first attempt started.", tags: null, Durations);
+
+        public Counter<long> JobAbandoned { get; } = meter.CreateCounter<long>(
+            "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
+
+        public Instrument FailingWork { get; } = meter.CreateObservableUpDownCounter(
+            "coordination.work.failing",
+            static () => Failing.Select(static total => new Measurement<long>(total.Value, Tag("coordination.recipe", total.Key))),
+            "{worker}",
+            "Number of elected services and partitions that keep failing on this instance.");
+
+        public Instrument OwnedPartitions { get; } = meter.CreateObservableUpDownCounter(
+            "coordination.partitions.owned",
+            static () => Owned.Select(static total => new Measurement<long>(total.Value)),
+            "{partition}",
+            "Number of partitions that are assigned to this instance.");
+    }
 }

@@ -19,18 +19,9 @@ internal sealed class ServerMetrics
         HistogramBucketBoundaries = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300],
     };
 
-    private static readonly SharedMeter Shared = new(MeterName);
+    private static readonly SharedMeter<Instruments> Shared = new(MeterName, static meter => new(meter));
 
-    private readonly Counter<long> _requests;
-    private readonly Counter<long> _packetsSent;
-    private readonly Counter<long> _connectionsDropped;
-    private readonly Counter<long> _sessionlessExpired;
-    private readonly Counter<long> _connectionsRefused;
-    private readonly Counter<long> _slowReaders;
-    private readonly Histogram<double> _syncDuration;
-    private readonly Histogram<int> _syncBatch;
-    private readonly Counter<long> _handshakesFailed;
-    private readonly Histogram<double> _snapshotDuration;
+    private readonly Instruments? _own;
     private readonly Lock _gate = new();
     private readonly (Distribution SyncTimes, Distribution BatchSizes, Distribution SnapshotTimes) _disk = (new(), new(), new());
     private ConnectionEvents _events;
@@ -40,33 +31,25 @@ internal sealed class ServerMetrics
     /// <param name="meters">The host's factory, or null to use the meter that all such servers share.</param>
     public ServerMetrics(IMeterFactory? meters)
     {
-        Meter = meters?.Create(MeterName) ?? Shared.Current;
-        _requests = Meter.CreateCounter<long>("coordination.server.requests", "{request}",
-            "Requests received from clients, including handshakes and pings.");
-        _packetsSent = Meter.CreateCounter<long>("coordination.server.packets.sent", "{packet}",
-            "Responses and watch events sent to clients.");
-        _connectionsDropped = Meter.CreateCounter<long>(
-            "coordination.server.connections.dropped", "{connection}", "Connections that the client ended without closing its session.");
-        _sessionlessExpired = Meter.CreateCounter<long>(
-            "coordination.server.connections.sessionless_expired", "{connection}",
-                "Connections closed because they did not open a session in time.");
-        _connectionsRefused = Meter.CreateCounter<long>(
-            "coordination.server.connections.refused", "{connection}", "Connections rejected because a limit was reached.");
-        _slowReaders = Meter.CreateCounter<long>(
-            "coordination.server.connections.slow_readers", "{connection}",
-                "Connections closed because the client did not read its responses or events.");
-        _handshakesFailed = Meter.CreateCounter<long>(
-            "coordination.server.tls.handshakes.failed", "{handshake}", "TLS handshakes that failed or timed out.");
-        _syncDuration = Meter.CreateHistogram<double>("coordination.server.log.sync.duration", "s",
-            "Time to append and fsync one batch of transactions.", tags: null, SyncBuckets);
-        _syncBatch = Meter.CreateHistogram<int>("coordination.server.log.sync.batch", "{transaction}", "Transactions per fsync.");
-        _snapshotDuration = Meter.CreateHistogram<double>("coordination.server.snapshot.duration", "s",
-            "Time to write one snapshot.", tags: null, SnapshotBuckets);
-        if (meters is not null)
-            Shared.ReplaceAfter(_slowReaders);
+        if (meters is null)
+        {
+            // Publish the instruments now, so that a failing listener fails the start and not a measurement.
+            _ = Shared.Current;
+            return;
+        }
+
+        _own = new(meters.Create(MeterName));
+        Shared.ReplaceAfter(_own.SlowReaders);
     }
 
-    public Meter Meter { get; }
+    /// <summary>Raised when the servers without a factory have a new <see cref="Meter"/>.</summary>
+    public static event EventHandler SharedMeterReplaced
+    {
+        add => Shared.Replaced += value;
+        remove => Shared.Replaced -= value;
+    }
+
+    public Meter Meter => Current.Meter;
 
     public long OpenConnections => Volatile.Read(ref _connections);
 
@@ -83,28 +66,30 @@ internal sealed class ServerMetrics
 
     public RecoveryStatistics Recovery { get; set; }
 
+    private Instruments Current => _own ?? Shared.Current;
+
     /// <summary>Counts the frames that one loop iteration received and sent.</summary>
     public void Traffic(long received, long sent)
     {
         if (received > 0)
-            _requests.Add(received);
+            Current.Requests.Add(received);
         if (sent > 0)
-            _packetsSent.Add(sent);
+            Current.PacketsSent.Add(sent);
     }
 
     public void ConnectionOpened() => Interlocked.Increment(ref _connections);
 
     public void ConnectionClosed() => Interlocked.Decrement(ref _connections);
 
-    public void ConnectionRefused() => Count(ref _events.Refused, _connectionsRefused);
+    public void ConnectionRefused() => Count(ref _events.Refused, Current.ConnectionsRefused);
 
-    public void HandshakeFailed() => Count(ref _events.HandshakesFailed, _handshakesFailed);
+    public void HandshakeFailed() => Count(ref _events.HandshakesFailed, Current.HandshakesFailed);
 
-    public void ConnectionDropped() => Count(ref _events.Dropped, _connectionsDropped);
+    public void ConnectionDropped() => Count(ref _events.Dropped, Current.ConnectionsDropped);
 
-    public void SessionlessExpired() => Count(ref _events.SessionlessExpired, _sessionlessExpired);
+    public void SessionlessExpired() => Count(ref _events.SessionlessExpired, Current.SessionlessExpired);
 
-    public void SlowReaderDisconnected() => _slowReaders.Add(1);
+    public void SlowReaderDisconnected() => Current.SlowReaders.Add(1);
 
     public void LargeRequestRejected() => _events.LargeRequestsRejected++;
 
@@ -116,8 +101,8 @@ internal sealed class ServerMetrics
 
     public void Synced(TimeSpan duration, int entries)
     {
-        _syncDuration.Record(duration.TotalSeconds);
-        _syncBatch.Record(entries);
+        Current.SyncDuration.Record(duration.TotalSeconds);
+        Current.SyncBatch.Record(entries);
         lock (_gate)
         {
             _disk.SyncTimes.Add((long)duration.TotalMilliseconds);
@@ -127,7 +112,7 @@ internal sealed class ServerMetrics
 
     public void SnapshotWritten(TimeSpan duration)
     {
-        _snapshotDuration.Record(duration.TotalSeconds);
+        Current.SnapshotDuration.Record(duration.TotalSeconds);
         lock (_gate)
             _disk.SnapshotTimes.Add((long)duration.TotalMilliseconds);
     }
@@ -158,6 +143,43 @@ internal sealed class ServerMetrics
     {
         Interlocked.Increment(ref count);
         instrument.Add(1);
+    }
+
+    private sealed class Instruments(Meter meter)
+    {
+        public Meter Meter { get; } = meter;
+
+        public Counter<long> Requests { get; } = meter.CreateCounter<long>("coordination.server.requests", "{request}",
+            "Requests received from clients, including handshakes and pings.");
+
+        public Counter<long> PacketsSent { get; } = meter.CreateCounter<long>("coordination.server.packets.sent", "{packet}",
+            "Responses and watch events sent to clients.");
+
+        public Counter<long> ConnectionsDropped { get; } = meter.CreateCounter<long>(
+            "coordination.server.connections.dropped", "{connection}", "Connections that the client ended without closing its session.");
+
+        public Counter<long> SessionlessExpired { get; } = meter.CreateCounter<long>(
+            "coordination.server.connections.sessionless_expired", "{connection}",
+                "Connections closed because they did not open a session in time.");
+
+        public Counter<long> ConnectionsRefused { get; } = meter.CreateCounter<long>(
+            "coordination.server.connections.refused", "{connection}", "Connections rejected because a limit was reached.");
+
+        public Counter<long> SlowReaders { get; } = meter.CreateCounter<long>(
+            "coordination.server.connections.slow_readers", "{connection}",
+                "Connections closed because the client did not read its responses or events.");
+
+        public Counter<long> HandshakesFailed { get; } = meter.CreateCounter<long>(
+            "coordination.server.tls.handshakes.failed", "{handshake}", "TLS handshakes that failed or timed out.");
+
+        public Histogram<double> SyncDuration { get; } = meter.CreateHistogram<double>("coordination.server.log.sync.duration", "s",
+            "Time to append and fsync one batch of transactions.", tags: null, SyncBuckets);
+
+        public Histogram<int> SyncBatch { get; } = meter.CreateHistogram<int>(
+            "coordination.server.log.sync.batch", "{transaction}", "Transactions per fsync.");
+
+        public Histogram<double> SnapshotDuration { get; } = meter.CreateHistogram<double>("coordination.server.snapshot.duration", "s",
+            "Time to write one snapshot.", tags: null, SnapshotBuckets);
     }
 }
 

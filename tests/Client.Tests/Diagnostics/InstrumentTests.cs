@@ -12,13 +12,16 @@ public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixtur
     [Fact]
     public async Task Metric_names_and_units_match_the_documentation()
     {
-        await using CoordinationClient client = TestClient.Create(server.ConnectionString);
-        _ = client.CreateLock("/lock");
+        // The meter of clients without a host is replaced whenever another test disposes a host.
+        await using ServiceProvider provider = new ServiceCollection()
+            .AddCoordination(server.ConnectionString).UseTestClock().AddLocks().Services.BuildServiceProvider();
+        _ = provider.GetRequiredService<IDistributedLockProvider>();
+        var factory = provider.GetRequiredService<IMeterFactory>();
         var found = new ConcurrentDictionary<string, string?>();
         using MeterListener listener = new();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Meter.Name == CoordinationDiagnostics.MeterName)
+            if (instrument.Meter.Name == CoordinationDiagnostics.MeterName && instrument.Meter.Scope == factory)
                 found[instrument.Name] = instrument.Unit;
         };
         listener.Start();

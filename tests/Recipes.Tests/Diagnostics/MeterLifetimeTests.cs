@@ -71,29 +71,42 @@ public sealed class MeterLifetimeTests : IDisposable
         Assert.Empty(_ended);
     }
 
-    [Fact]
-    public async Task Client_and_server_publish_new_instruments_after_a_host_has_disposed_its_meters()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Direct_client_server_and_lock_report_after_a_host_is_disposed(bool areCreatedLater)
     {
+        using ExporterModel exporter = new();
         await using EmbeddedServer early = await FrozenTime.StartServerAsync();
-        await NewClient(early, "early").DisposeAsync();
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddEmbeddedCoordinationServer();
-        builder.AddCoordination();
-        using (IHost host = builder.Build())
-        {
-            await host.StartAsync(Cancellation);
-            await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync("/", Cancellation);
-            await host.StopAsync(Cancellation);
-        }
+        await using CoordinationClient earlyClient = NewClient(early, "early");
+        IDistributedLock earlyLock = earlyClient.CreateLock("/early");
 
-        List<Instrument> ignored = LateListener.Collect().Instruments;
-        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
-        await using CoordinationClient client = NewClient(server, "late");
+        await RunHostAsync();
+        await using EmbeddedServer? late = areCreatedLater ? await FrozenTime.StartServerAsync() : null;
+        await using CoordinationClient? lateClient = late is null ? null : NewClient(late, "late");
+        await (await (lateClient?.CreateLock("/late") ?? earlyLock).AcquireAsync(cancellationToken: Cancellation)).DisposeAsync();
 
-        string[] published = [.. LateListener.Collect().Instruments.Except(ignored).Select(static instrument => instrument.Name)];
         string[] expected =
-            ["coordination.client.operation.duration", "coordination.client.watches", "coordination.server.requests", "coordination.server.znodes"];
-        Assert.Empty(expected.Except(published));
+        [
+            "coordination.client.operation.duration", "coordination.client.watches", "coordination.lock.wait.duration",
+            "coordination.server.requests", "coordination.server.znodes",
+        ];
+        Assert.Empty(expected.Except(exporter.Export()));
+    }
+
+    [Fact]
+    public async Task Hosts_and_direct_clients_in_turn_leave_no_instruments_behind()
+    {
+        Assert.Equal(await CountAfterRoundAsync(), await CountAfterRoundAsync());
+
+        static async Task<int> CountAfterRoundAsync()
+        {
+            await RunHostAsync();
+            await using (EmbeddedServer server = await FrozenTime.StartServerAsync())
+            await using (CoordinationClient client = NewClient(server, "direct"))
+                await (await client.CreateLock("/lock").AcquireAsync(cancellationToken: Cancellation)).DisposeAsync();
+            return LateListener.Collect().Instruments.Count;
+        }
     }
 
     [Theory]
@@ -117,6 +130,18 @@ public sealed class MeterLifetimeTests : IDisposable
                 return !Array.Exists(references, static reference => reference.IsAlive);
             },
             "the client and its tag are collected");
+    }
+
+    private static async Task RunHostAsync()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddEmbeddedCoordinationServer();
+        builder.AddCoordination().AddLocks();
+        using IHost host = builder.Build();
+        await host.StartAsync(Cancellation);
+        _ = host.Services.GetRequiredService<IDistributedLockProvider>();
+        await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync("/", Cancellation);
+        await host.StopAsync(Cancellation);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
