@@ -11,10 +11,10 @@ public sealed class CoordinationDiscoveryOptions
 
     /// <summary>
     /// Gets or sets a value that indicates whether <c>https+http</c> resolves to both HTTPS and HTTP instances when a service has both. The
-    /// default is <see langword="true"/>, which logs a warning when that happens. Set it to <see langword="false"/> to use only the first
-    /// scheme that any instance supports.
+    /// default is <see langword="false"/>, which uses only the first scheme that any instance supports. With <see langword="true"/>, a
+    /// warning is logged when both are used.
     /// </summary>
-    public bool AllowMixedSchemes { get; set; } = true;
+    public bool AllowMixedSchemes { get; set; }
 
     /// <summary>
     /// Gets or sets a value that indicates whether HTTP and gRPC clients send the service's name as the <c>Host</c> header. TLS certificates

@@ -46,8 +46,8 @@ public sealed class ProviderTests : IAsyncLifetime
             "/services/stock/spring",
             """{"address":"spring.test","port":1,"payload":{"metadata":{"instance_status":"OUT_OF_SERVICE"}}}"""u8.ToArray());
 
-        await ResolvesAsync(caller, "https+http://stock", "https://both.test:8443/", "http://plain.test:8080/", "http://[fd00::1]:8080/");
-        await ResolvesAsync(caller, "stock", "https://both.test:8443/", "http://plain.test:8080/", "http://[fd00::1]:8080/");
+        await ResolvesAsync(caller, "https+http://stock", "https://both.test:8443/");
+        await ResolvesAsync(caller, "stock", "https://both.test:8443/");
         await ResolvesAsync(caller, "http://stock", "http://both.test:8080/", "http://plain.test:8080/", "http://[fd00::1]:8080/");
         await ResolvesAsync(caller, "https://stock", "https://both.test:8443/");
         await ResolvesAsync(caller, "http://_grpc.stock", "http://both.test:5001/");

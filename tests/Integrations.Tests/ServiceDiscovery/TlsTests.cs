@@ -21,7 +21,7 @@ public sealed class TlsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Without_AllowMixedSchemes_HTTP_is_chosen_only_while_no_instance_offers_HTTPS(bool useHandler)
+    public async Task By_default_HTTP_is_chosen_only_while_no_instance_offers_HTTPS(bool useHandler)
     {
         await using Fixture fixture = await StartAsync();
         WebApplication caller = await StartCallerAsync(fixture, useHandler, keepHost: false, static () => new SchemeEcho());
@@ -190,11 +190,13 @@ public sealed class TlsTests
             if (useHandler)
             {
                 coordination.AddServiceDirectory();
-                http.AddCoordinationServiceDiscovery(options => (options.AllowMixedSchemes, options.UseServiceNameAsHost) = (mixes, keepHost));
+                http.AddCoordinationServiceDiscovery(options =>
+                    (options.AllowMixedSchemes, options.UseServiceNameAsHost) = (mixes || options.AllowMixedSchemes, keepHost));
             }
             else
             {
-                coordination.AddServiceDiscovery(options => (options.AllowMixedSchemes, options.UseServiceNameAsHost) = (mixes, keepHost));
+                coordination.AddServiceDiscovery(options =>
+                    (options.AllowMixedSchemes, options.UseServiceNameAsHost) = (mixes || options.AllowMixedSchemes, keepHost));
                 http.AddServiceDiscovery();
             }
         });

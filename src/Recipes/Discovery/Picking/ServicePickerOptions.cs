@@ -77,10 +77,10 @@ public sealed class ServicePickerOptions : BindableOptions
 
     /// <summary>
     /// Gets or sets a value that indicates whether an <see cref="HttpClient"/> with an <c>https+http</c> address also calls instances
-    /// without TLS while others have it. The default is <see langword="true"/>, which logs a warning when that happens. Set it to
-    /// <see langword="false"/> to use only the first scheme that any instance supports.
+    /// without TLS while others have it. The default is <see langword="false"/>, which uses only the first scheme that any instance
+    /// supports. With <see langword="true"/>, a warning is logged when both are used.
     /// </summary>
-    public bool AllowMixedSchemes { get; set; } = true;
+    public bool AllowMixedSchemes { get; set; }
 
     /// <summary>
     /// Gets or sets a value that indicates whether an <see cref="HttpClient"/> sends the service's name as the <c>Host</c> header. TLS
