@@ -110,8 +110,8 @@ internal static partial class RecipeLog
     public static partial void PathKept(this ILogger logger, ZnodePath path);
 
     [LoggerMessage(3310, LogLevel.Warning,
-        "HTTP client '{Client}' shares a SocketsHttpHandler that is already in use and has no ConnectTimeout. Set one when you create the "
-        + "handler, so that requests to an unresponsive machine fail over.")]
+        "HTTP client '{Client}' shares a primary handler that is already in use and has no connect timeout. Create it as a "
+        + "SocketsHttpHandler with a ConnectTimeout, so that requests to an unresponsive machine fail over.")]
     public static partial void ConnectTimeoutMissing(this ILogger logger, string? client);
 
     [LoggerMessage(3311, LogLevel.Warning,

@@ -151,11 +151,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
 
         bool isLocal = isInMemory || _services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
         IConfiguration? configuration = _options.Urls is null ? _services.GetService<IConfiguration>() : null;
-        ServiceInstance instance = ServiceEndpoint.Describe(
-            _service, _id, _options, urls, now, isLocal, KestrelEndpoint.Find(configuration, urls), server?.Urls);
-        if (_options.Address is null && instance.Address is { } address && ServiceEndpoint.IsUnderLocalhost(address))
-            _context.Logger.LocalhostNameRegistered(_service, address);
-        return instance;
+        return ServiceEndpoint.Describe(_service, _id, _options, urls, now, isLocal, KestrelEndpoint.Find(configuration, urls), server?.Urls);
     }
 
     private void Publish()

@@ -29,6 +29,19 @@ internal sealed class NamedEndpoints : ReadOnlyDictionary<string, Uri>
         return copy.Count == 0 ? None : new(copy);
     }
 
+    /// <summary>Makes a map of relative URIs. It skips the root, and text that is not an absolute path.</summary>
+    public static NamedEndpoints FromPaths(IEnumerable<(string Name, string? Path)> paths)
+    {
+        SortedDictionary<string, Uri> copy = new(StringComparer.OrdinalIgnoreCase);
+        foreach ((string name, string? path) in paths)
+        {
+            if (path is ['/', _, ..] && Uri.TryCreate(path, UriKind.Relative, out Uri? uri))
+                copy[name] = uri;
+        }
+
+        return copy.Count == 0 ? None : new(copy);
+    }
+
     public static bool HasHost(Uri? uri) => uri is { IsAbsoluteUri: true, Host.Length: > 0 };
 
     public override bool Equals(object? obj) =>

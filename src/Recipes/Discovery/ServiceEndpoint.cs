@@ -9,7 +9,7 @@ internal static class ServiceEndpoint
     /// <param name="now">The time of registration.</param>
     /// <param name="isLocal">Whether callers are expected on this machine, in which case a loopback URL is usable.</param>
     /// <param name="configured">The URLs that have a name in the web server's configuration.</param>
-    /// <param name="serverUrls">The web server's URLs. They show where it listens even if the options name the ports.</param>
+    /// <param name="serverUrls">The web server's URLs. Without <paramref name="urls"/>, the ports in the options select among them.</param>
     /// <param name="ownAddresses">The addresses of this machine, or null to read them when they are needed.</param>
     /// <exception cref="InvalidOperationException">There is no address that a caller could use.</exception>
     public static ServiceInstance Describe(
@@ -23,13 +23,10 @@ internal static class ServiceEndpoint
         IEnumerable<string>? serverUrls = null,
         IEnumerable<IPAddress>? ownAddresses = null)
     {
-        configured ??= [];
-        Uri[] bound = [.. urls.Where(IsOnNetwork).Select(Parse)];
-        if (isLocal && options.Address is null)
-        {
-            bound = Array.ConvertAll(bound, AtLocalhost);
-            configured = [.. configured.Select(static endpoint => endpoint with { Url = AtLocalhost(endpoint.Url) })];
-        }
+        Uri[] given = [.. urls.Where(IsOnNetwork).Select(Parse).Select(url => AtLocalhost(url, options))];
+        Uri[] server = [.. (serverUrls ?? []).Select(TryParse).OfType<Uri>().Select(url => AtLocalhost(url, options))];
+        Uri[] bound = given.Length > 0 ? SelectByPort(given, options) : Array.FindAll(server, url => HasExplicitPort(url, options));
+        configured = [.. (configured ?? []).Select(endpoint => endpoint with { Url = AtLocalhost(endpoint.Url, options) })];
 
         Uri[] listening = Reachable(service, options, Rank(bound, options, configured), isLocal);
         string? host = listening.Select(HostOf).FirstOrDefault(static name => name is not null);
@@ -38,8 +35,11 @@ internal static class ServiceEndpoint
         if (options.Address is null && host is not null)
             listening = Array.FindAll(listening, url => (HostOf(url) ?? host) == host);
 
-        int? port = options.Port ?? listening.FirstOrDefault(static url => !IsTls(url))?.Port;
-        int? sslPort = options.SslPort ?? listening.FirstOrDefault(IsTls)?.Port;
+        // A URL that an explicit port has selected from the web server supplies no other port, even if a proxy changes its scheme.
+        Uri? plain = Array.Find(listening, static url => !IsTls(url));
+        Uri? secure = Array.Find(listening, IsTls);
+        int? port = options.Port ?? (given.Length > 0 ? plain?.Port : null);
+        int? sslPort = options.SslPort ?? (given.Length > 0 ? secure?.Port : null);
         if (port is null && sslPort is null)
             throw new InvalidOperationException(OneLine(
                 $"Service '{service}' has no port to advertise because it listens on no TCP address. Set Port or SslPort."));
@@ -48,19 +48,22 @@ internal static class ServiceEndpoint
                 Invariant($"Service '{service}' has an invalid port (port {port ?? (object)"none"}, TLS port {sslPort ?? (object)"none"}). ")
                 + "Ports must be between 1 and 65535."));
 
-        Uri[] known = [.. bound, .. (serverUrls ?? []).Select(TryParse).OfType<Uri>()];
+        Uri[] known = [.. given, .. server];
         string address = options.Address
             ?? host
             ?? OwnAddress.Choose(ownAddresses ?? OwnAddress.ReadCandidates(), own => Accepts(own, port) && Accepts(own, sslPort))?.ToString()
             ?? Dns.GetHostName();
         ServiceInstance instance = Unaddressed(service, id, options, now) with { Address = address, Port = port, SslPort = sslPort };
-        return instance with { Endpoints = Named(instance, options, configured.Where(endpoint => listening.Contains(endpoint.Url))) };
+        return instance with
+        {
+            // A named endpoint does not get the path of the URI template.
+            Endpoints = Named(instance with { UriSpec = null }, options, configured.Where(endpoint => listening.Contains(endpoint.Url))),
+            Paths = NamedEndpoints.FromPaths(
+                [("http", SharedPath(plain, listening)), ("https", SharedPath(secure, listening)), .. NamedPaths(options)]),
+        };
 
         bool Accepts(IPAddress own, int? number) => number is null || Array.Exists(known, url => url.Port == number && CoversIPv6(url, own));
     }
-
-    /// <summary>Whether a host is a name such as <c>stock.dev.localhost</c>, for which Kestrel listens only on loopback.</summary>
-    public static bool IsUnderLocalhost(string host) => host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Parses a server's listening URL, whose host can be a wildcard. Returns null if it is not a network URL.</summary>
     public static Uri? TryParse(string? url) =>
@@ -102,6 +105,26 @@ internal static class ServiceEndpoint
         Uri? AtInstance(Uri url) => (instance with { Port = url.Port, SslPort = url.Port }).FindEndpoint(url.Scheme);
     }
 
+    /// <summary>Returns the paths of the named endpoints with a wildcard host. The others are registered as they are.</summary>
+    private static IEnumerable<(string Name, string? Path)> NamedPaths(ServiceRegistrationOptions options) => options.Endpoints
+        .Where(static endpoint => HostOf(Parse(endpoint.Value)) is null)
+        .Select(static (string, string?) (endpoint) => ($"_{endpoint.Key}", BasePath.Of(Parse(endpoint.Value))));
+
+    /// <summary>Returns the path of a URL, or null if its port also serves another path, as it can with HTTP.sys.</summary>
+    private static string? SharedPath(Uri? url, Uri[] listening) =>
+        url is not null && Array.TrueForAll(listening, other => other.Port != url.Port || BasePath.Of(other) == BasePath.Of(url))
+            ? BasePath.Of(url)
+            : null;
+
+    private static bool HasExplicitPort(Uri url, ServiceRegistrationOptions options) => url.Port == options.Port || url.Port == options.SslPort;
+
+    /// <summary>If a URL has an explicit port, excludes the other URLs of that scheme, and puts it first so that it supplies the address.</summary>
+    private static Uri[] SelectByPort(Uri[] urls, ServiceRegistrationOptions options)
+    {
+        Uri[] selected = Array.FindAll(urls, url => HasExplicitPort(url, options));
+        return [.. selected, .. urls.Where(url => !Array.Exists(selected, other => IsTls(other) == IsTls(url)))];
+    }
+
     /// <summary>Sorts the URLs so that the first of each scheme is the best choice for the instance's Port or SslPort.</summary>
     private static Uri[] Rank(Uri[] urls, ServiceRegistrationOptions options, IReadOnlyList<KestrelEndpoint> configured)
     {
@@ -118,8 +141,14 @@ internal static class ServiceEndpoint
         return [.. urls.OrderBy(url => special.Contains(url.Port)).ThenByDescending(main.Contains)];
     }
 
-    /// <summary>Replaces a name under <c>.localhost</c>, which browsers resolve but many operating systems do not.</summary>
-    private static Uri AtLocalhost(Uri url) => IsUnderLocalhost(url.Host) ? new UriBuilder(url) { Host = "localhost" }.Uri : url;
+    /// <summary>
+    /// Replaces a name under <c>.localhost</c>, unless it is the configured address. Kestrel listens only on loopback for such a name, and
+    /// many operating systems do not resolve it.
+    /// </summary>
+    private static Uri AtLocalhost(Uri url, ServiceRegistrationOptions options) =>
+        url.Host.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase) && url.Host != options.Address
+            ? new UriBuilder(url) { Host = "localhost" }.Uri
+            : url;
 
     /// <summary>Excludes loopback URLs, unless there are no others and the service is local or has a configured address.</summary>
     private static Uri[] Reachable(string service, ServiceRegistrationOptions options, Uri[] listening, bool isLocal)

@@ -54,6 +54,10 @@ public sealed record ServiceInstance
     /// </summary>
     public bool Enabled { get; init; } = true;
 
+    /// <summary>Gets the paths of the registered URLs: <c>http</c> and <c>https</c> for the main ports, and <c>_name</c> for an endpoint.</summary>
+    /// <remarks>They are stored apart from the URLs, because callers that do not know them may already write these paths themselves.</remarks>
+    internal NamedEndpoints Paths { get; init; } = NamedEndpoints.None;
+
     /// <summary>
     /// Builds the URI of the instance from <see cref="UriSpec"/>. Without a template, it uses <c>https</c> if the instance has a TLS port,
     /// and <c>http</c> otherwise.
@@ -74,7 +78,8 @@ public sealed record ServiceInstance
     /// <returns><see langword="false"/> if it is not <see cref="Enabled"/>, or if Spring Cloud has taken it out of service.</returns>
     public bool AcceptsCalls() => Enabled && ServiceStatus.IsUp(this);
 
-    /// <summary>Finds the base URI for calls with a scheme. Unlike <see cref="ToUri"/>, it ignores <see cref="UriSpec"/>.</summary>
+    /// <summary>Finds the base URI for calls with a scheme, including the path that the instance has registered.</summary>
+    /// <remarks>Unlike <see cref="ToUri"/>, it uses only the path of <see cref="UriSpec"/>, and only if that addresses a main port.</remarks>
     /// <param name="scheme">The scheme. <c>http</c> uses <see cref="Port"/>, and <c>https</c> uses <see cref="SslPort"/>.</param>
     /// <param name="name">
     /// The name of one of the <see cref="Endpoints"/>, or <see langword="null"/> for the main ports. The main ports also have the names
@@ -85,17 +90,29 @@ public sealed record ServiceInstance
     {
         ArgumentNullException.ThrowIfNull(scheme);
         if (name is not null && _endpoints.TryGetValue(name, out Uri? named))
-            return Same(named.Scheme, scheme) ? named : null;
+            return Same(named.Scheme, scheme) ? WithPath(named, Paths.GetValueOrDefault($"_{name}")?.OriginalString) : null;
         if (name is not null && !Same(name, scheme))
             return null;
 
         string host = UriSpec.HostOf(Address);
         int? port = Same(scheme, Uri.UriSchemeHttps) ? SslPort : Same(scheme, Uri.UriSchemeHttp) ? Port : null;
         return port is > 0 and <= ushort.MaxValue && Uri.CheckHostName(host) != UriHostNameType.Unknown
-            && Uri.TryCreate(Invariant($"{scheme}://{host}:{port}"), UriKind.Absolute, out Uri? uri) ? uri : null;
+            && Uri.TryCreate(Invariant($"{scheme}://{host}:{port}"), UriKind.Absolute, out Uri? uri)
+            ? WithPath(uri, Paths.GetValueOrDefault(scheme)?.OriginalString ?? TemplatePath(uri))
+            : null;
 
         static bool Same(string x, string y) => x.Equals(y, StringComparison.OrdinalIgnoreCase);
     }
+
+    private static Uri WithPath(Uri endpoint, string? path) =>
+        path is null || endpoint.AbsolutePath != "/" ? endpoint : new UriBuilder(endpoint) { Path = path }.Uri;
+
+    // A template can also describe another server, such as a gateway, whose path means nothing to this instance.
+    private string? TemplatePath(Uri endpoint) =>
+        UriSpec is not null && ToUri(endpoint.Scheme) is { Scheme: "http" or "https", AbsolutePath: not "/" } uri
+            && uri.Host == endpoint.Host && (uri.Port == Port || uri.Port == SslPort)
+            ? uri.AbsolutePath
+            : null;
 
     private string? PlainAddress(string scheme)
     {

@@ -35,7 +35,8 @@ internal static class ServiceInstanceJson
         // Write "enabled" only if it is false. Curator omits the field by default ("compatible mode"), because old versions reject it.
         if (!instance.Enabled)
             writer.WriteBoolean("enabled"u8, false);
-        WriteEndpoints(writer, instance.Endpoints);
+        WriteUris(writer, "endpoints"u8, instance.Endpoints);
+        WriteUris(writer, "paths"u8, instance.Paths);
         if (instance.Process is not null)
             writer.WriteString("process"u8, instance.Process);
         writer.WriteEndObject();
@@ -65,6 +66,7 @@ internal static class ServiceInstanceJson
                 UriSpec = Present(root, "uriSpec") is { } spec ? ReadUriSpec(spec) : null,
                 Enabled = Present(root, "enabled") is not { ValueKind: JsonValueKind.False },
                 Endpoints = Present(root, "endpoints") is { ValueKind: JsonValueKind.Object } named ? ReadEndpoints(named) : NamedEndpoints.None,
+                Paths = Present(root, "paths") is { ValueKind: JsonValueKind.Object } paths ? ReadPaths(paths) : NamedEndpoints.None,
                 Process = Present(root, "process") is { ValueKind: JsonValueKind.String } process ? process.GetString() : null,
             });
         }
@@ -128,15 +130,15 @@ internal static class ServiceInstanceJson
         writer.WriteEndObject();
     }
 
-    // The endpoints field is an extension of Curator's format. Curator ignores it.
-    private static void WriteEndpoints(Utf8JsonWriter writer, IReadOnlyDictionary<string, Uri> endpoints)
+    // The fields endpoints and paths are extensions of Curator's format. Curator ignores them.
+    private static void WriteUris(Utf8JsonWriter writer, ReadOnlySpan<byte> field, IReadOnlyDictionary<string, Uri> uris)
     {
-        if (endpoints.Count == 0)
+        if (uris.Count == 0)
             return;
 
-        writer.WriteStartObject("endpoints"u8);
-        foreach ((string name, Uri uri) in endpoints)
-            writer.WriteString(name, uri.AbsoluteUri);
+        writer.WriteStartObject(field);
+        foreach ((string name, Uri uri) in uris)
+            writer.WriteString(name, uri.IsAbsoluteUri ? uri.AbsoluteUri : uri.OriginalString);
         writer.WriteEndObject();
     }
 
@@ -155,6 +157,9 @@ internal static class ServiceInstanceJson
 
         return endpoints;
     }
+
+    private static NamedEndpoints ReadPaths(JsonElement paths) => NamedEndpoints.FromPaths(paths.EnumerateObject()
+        .Where(static path => path.Value.ValueKind == JsonValueKind.String).Select(static path => (path.Name, path.Value.GetString())));
 
     private static UriSpec ReadUriSpec(JsonElement spec) => new(Present(spec, "parts") is { } parts
         ? [.. parts.EnumerateArray().Select(static part => new UriPart(Text(part, "value") ?? "", Present(part, "variable") is { ValueKind: JsonValueKind.True }))]

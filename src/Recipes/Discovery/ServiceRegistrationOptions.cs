@@ -23,9 +23,11 @@ public sealed class ServiceRegistrationOptions : BindableOptions
     public string? Address { get; set; }
 
     /// <summary>Gets or sets the non-TLS port. It takes precedence over <see cref="Urls"/>.</summary>
+    /// <remarks>If the application listens on a URL with this port, that URL supplies the address and the path.</remarks>
     public int? Port { get; set; }
 
     /// <summary>Gets or sets the TLS port. It takes precedence over <see cref="Urls"/>.</summary>
+    /// <remarks>If the application listens on a URL with this port, that URL supplies the address and the path.</remarks>
     public int? SslPort { get; set; }
 
     /// <summary>
@@ -36,8 +38,8 @@ public sealed class ServiceRegistrationOptions : BindableOptions
     /// The first <c>http</c> URL supplies the non-TLS port, and the first <c>https</c> URL supplies the TLS port. Kestrel endpoints
     /// named <c>Http</c> or <c>Https</c> come first, and HTTP/2-only ports and those in <see cref="Endpoints"/> come last. A wildcard host
     /// is replaced with this machine's address. Remote callers cannot use a loopback URL, so it is advertised only if there is no other,
-    /// and only if <see cref="Address"/> is set or the environment is Development. In Development, a name under <c>.localhost</c> counts
-    /// as <c>localhost</c>.
+    /// and only if <see cref="Address"/> is set or the environment is Development. A name under <c>.localhost</c> counts as
+    /// <c>localhost</c>. If a URL has a path, callers add it to each call that does not already begin with it.
     /// </remarks>
     public Func<IServiceProvider, IEnumerable<string>>? Urls { get; set; }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Coordination.Recipes;
 
 namespace Coordination.ServiceDiscovery;
 
@@ -17,7 +18,7 @@ internal sealed class ConnectLimit(Func<SocketsHttpConnectionContext, Cancellati
     {
         try
         {
-            if (primary is SocketsHttpHandler sockets && sockets.ConnectCallback?.Target is not ConnectLimit)
+            if (PrimaryHandler.SocketsOf(primary) is { } sockets && sockets.ConnectCallback?.Target is not ConnectLimit)
                 sockets.ConnectCallback = new ConnectLimit(sockets.ConnectCallback ?? ConnectSocketAsync, time).ConnectAsync;
         }
         catch (InvalidOperationException)

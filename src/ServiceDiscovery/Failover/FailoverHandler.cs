@@ -13,16 +13,13 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
     /// <summary>How many instances may receive one request, which could be what crashes them.</summary>
     private const int MaxReceivers = 3;
 
-    private static readonly HttpRequestOptionsKey<string?> Address = new("coordination.service.address");
-
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        request.Options.TryGetValue(Address, out string? address);
-        if (address is null || table.InstancesOf(address) is not [_, ..] instances)
+        if (ServiceCall.Of(request) is not { } call || table.InstancesOf(call.Address) is not [_, ..] instances)
             return base.SendAsync(request, cancellationToken);
 
-        return canFailOver && table.Find(address, request.RequestUri!) is { } picked && instances.Any(other => other != picked)
-            ? SendToAnyAsync(request, address, picked, cancellationToken)
+        return canFailOver && table.Find(call.Address, request.RequestUri!) is { } picked && instances.Any(other => other != picked)
+            ? SendToAnyAsync(request, call, picked, cancellationToken)
             : SendToOneAsync(request, cancellationToken);
     }
 
@@ -36,7 +33,7 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
     }
 
     private async Task<HttpResponseMessage> SendToAnyAsync(
-        HttpRequestMessage request, string address, InstanceEndpoint picked, CancellationToken cancellationToken)
+        HttpRequestMessage request, ServiceCall call, InstanceEndpoint picked, CancellationToken cancellationToken)
     {
         using ResendGuard guard = new(request);
         Uri resolved = request.RequestUri!;
@@ -47,7 +44,7 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
         while (true)
         {
             tried.Add(instance);
-            Uri target = request.RequestUri = instance == picked ? resolved : picked.Move(resolved, instance);
+            Uri target = request.RequestUri = instance == picked ? resolved : picked.Move(resolved, call.Url, instance);
             bool isLimited = Untried().Any(static other => !other.IsDown);
             request.Options.Set(ConnectLimit.AppliesTo, isLimited ? instance : null);
             WriteWatch.Attempt attempt = new();
@@ -71,7 +68,7 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
                 if (attempt.WasWritten)
                     receivers.Add(instance);
                 if (receivers.Count == MaxReceivers)
-                    throw TooManyReceivers(address, e);
+                    throw TooManyReceivers(call.Address, e);
 
                 if (isLimited && e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
                     abandoned.Enqueue(instance);
@@ -83,7 +80,7 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
             }
         }
 
-        IEnumerable<InstanceEndpoint> Untried() => table.InstancesOf(address).Where(other => !tried.Contains(other));
+        IEnumerable<InstanceEndpoint> Untried() => table.InstancesOf(call.Address).Where(other => !tried.Contains(other));
     }
 
     private static HttpRequestException TooManyReceivers(string address, Exception last) => new(
@@ -95,14 +92,4 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
     // An instance that is down is the last resort, because it may have restarted.
     private static InstanceEndpoint? PickFrom(IEnumerable<InstanceEndpoint> instances) =>
         instances.Shuffle().MinBy(static instance => instance.IsDown);
-
-    /// <summary>Records a request's address before the resolver replaces it. A call to an instance's own URL must not fail over.</summary>
-    internal sealed class AddressRecorder : DelegatingHandler
-    {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            request.Options.Set(Address, request.RequestUri?.GetLeftPart(UriPartial.Authority));
-            return base.SendAsync(request, cancellationToken);
-        }
-    }
 }

@@ -45,7 +45,8 @@ internal static class FailoverSetup
             if (chain.FirstOrDefault(IsResolver) is not { } resolver)
                 return;
 
-            chain.Insert(chain.IndexOf(resolver), new FailoverHandler.AddressRecorder());
+            chain.Insert(chain.IndexOf(resolver), new ServiceCall.Recorder());
+            chain.Insert(chain.IndexOf(resolver) + 1, new ServiceCall.PathRestorer(table));
             chain.Add(NewHandler(builder.PrimaryHandler, table, services));
         };
 
@@ -63,7 +64,8 @@ internal static class FailoverSetup
         {
             FailoverHandler failover = NewHandler(handler, table, services);
             failover.InnerHandler = handler;
-            return new FailoverHandler.AddressRecorder { InnerHandler = framework.CreateHandler(failover) };
+            ServiceCall.PathRestorer restorer = new(table) { InnerHandler = failover };
+            return new ServiceCall.Recorder { InnerHandler = framework.CreateHandler(restorer) };
         }
     }
 }

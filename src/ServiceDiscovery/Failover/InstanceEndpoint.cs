@@ -1,3 +1,4 @@
+using Coordination.Recipes;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.ServiceDiscovery;
@@ -9,7 +10,7 @@ internal sealed partial class InstanceEndpoint(string address, Uri url, TimeProv
 
     private static readonly TimeSpan DownTime = TimeSpan.FromSeconds(10);
 
-    private readonly string _basePath = url.AbsolutePath.TrimEnd('/');
+    private readonly string _basePath = BasePath.Of(url);
     private long _failedAt = Never;
 
     public Uri Url => url;
@@ -18,11 +19,17 @@ internal sealed partial class InstanceEndpoint(string address, Uri url, TimeProv
 
     public bool Serves(Uri request) =>
         request.Port == url.Port && request.Host == url.Host && request.Scheme == url.Scheme
-        && request.AbsolutePath.StartsWith(_basePath + "/", StringComparison.Ordinal);
+        && BasePath.Begins(request.AbsolutePath, _basePath);
+
+    /// <summary>Whether the caller has written this instance's path itself.</summary>
+    public bool IsInPathOf(Uri called) => BasePath.Begins(called.AbsolutePath, _basePath);
 
     /// <summary>Rewrites a URL that this instance serves to the same resource on another instance.</summary>
-    public Uri Move(Uri request, InstanceEndpoint other) =>
-        new(other.Url.GetLeftPart(UriPartial.Authority) + other._basePath + request.PathAndQuery[_basePath.Length..]);
+    /// <param name="request">The URL, which handlers may have changed since it was resolved.</param>
+    /// <param name="called">The URL before it was resolved.</param>
+    /// <param name="other">The other instance.</param>
+    public Uri Move(Uri request, Uri called, InstanceEndpoint other) =>
+        BasePath.Combine(other.Url, request.PathAndQuery[(IsInPathOf(called) ? 0 : _basePath.Length)..]);
 
     public void ReportSuccess() => Volatile.Write(ref _failedAt, Never);
 

@@ -14,8 +14,10 @@ internal sealed class InstanceTable(TimeProvider time, ILoggerFactory loggers)
     public InstanceEndpoint[] InstancesOf(string address) => _entries.TryGetValue(address, out Entry? entry) ? entry.Current : [];
 
     /// <summary>Returns the instance that a request was resolved to, even if the latest change has removed it.</summary>
+    /// <remarks>Instances with different paths can share a port, so the longest path wins.</remarks>
     public InstanceEndpoint? Find(string address, Uri request) => _entries.TryGetValue(address, out Entry? entry)
-        ? entry.Current.Concat(entry.Previous).FirstOrDefault(instance => instance.Serves(request))
+        ? entry.Current.Concat(entry.Previous).Where(instance => instance.Serves(request))
+            .MaxBy(static instance => instance.Url.AbsolutePath.Length)
         : null;
 
     public void Update(string address, ServiceCatalog source, HashSet<Uri> urls)

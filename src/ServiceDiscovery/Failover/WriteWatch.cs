@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using Coordination.Recipes;
 
 namespace Coordination.ServiceDiscovery;
 
@@ -19,7 +19,7 @@ internal sealed class WriteWatch(Func<SocketsHttpPlaintextStreamFilterContext, C
     {
         try
         {
-            if ((primary is HttpClientHandler client ? SocketsOf(client) : primary) is not SocketsHttpHandler sockets)
+            if (PrimaryHandler.SocketsOf(primary) is not { } sockets)
                 return null;
 
             // Several HttpClients that share the primary handler can be created concurrently.
@@ -34,19 +34,15 @@ internal sealed class WriteWatch(Func<SocketsHttpPlaintextStreamFilterContext, C
                 return watch;
             }
         }
-        catch (Exception e) when (e is InvalidOperationException or MissingFieldException)
+        catch (InvalidOperationException)
         {
-            // A shared handler cannot be changed after it has sent a request, and another runtime may not have the field.
+            // A shared handler cannot be changed after it has sent a request.
             return null;
         }
     }
 
     /// <summary>Reports to an attempt what the calling async method sends from now on.</summary>
     public void ReportTo(Attempt attempt) => _current.Value = attempt;
-
-    // HttpClientHandler only wraps a SocketsHttpHandler, but does not expose its stream filter.
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_underlyingHandler")]
-    private static extern ref SocketsHttpHandler SocketsOf(HttpClientHandler handler);
 
     private async ValueTask<Stream> FilterAsync(SocketsHttpPlaintextStreamFilterContext context, CancellationToken cancellationToken)
     {

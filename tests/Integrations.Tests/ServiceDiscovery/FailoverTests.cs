@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
@@ -126,6 +127,39 @@ public sealed class FailoverTests : IAsyncLifetime
         await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(7));
 
         Assert.Equal($"{_connects.First()}", await call);
+    }
+
+    [Fact]
+    public async Task A_client_with_an_HttpClientHandler_leaves_a_silent_machine_after_the_connect_limit()
+    {
+        await RegisterAsync(await StartEchoAsync(), await StartEchoAsync());
+        _network = (port, token) => port != _connects.First() ? Task.CompletedTask : Task.Delay(TimeSpan.FromSeconds(7), _time, token);
+        using HttpClientHandler primary = new();
+        UseNetwork(SocketsOf(primary));
+        WebApplication caller = await StartCallerAsync(
+            services => services.AddHttpClient("").ConfigurePrimaryHttpMessageHandler(() => primary).AddServiceDiscovery());
+
+        Task<string> call = GetAsync(caller, "http://stock/");
+        await _time.WaitForTimerAsync(TimeSpan.FromSeconds(7));
+        await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(2));
+
+        Assert.NotEqual($"{_connects.First()}", await call);
+    }
+
+    [Theory]
+    [InlineData(null, 5)]
+    [InlineData(60, 60)]
+    public async Task The_discovery_handler_gives_an_HttpClientHandler_a_connect_timeout_unless_it_has_one(int? own, int expected)
+    {
+        using HttpClientHandler primary = new();
+        if (own is { } seconds)
+            SocketsOf(primary).ConnectTimeout = TimeSpan.FromSeconds(seconds);
+        WebApplication caller = await StartCallerAsync(
+            services => services.AddHttpClient("").ConfigurePrimaryHttpMessageHandler(() => primary).AddCoordinationServiceDiscovery());
+
+        caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient().Dispose();
+
+        Assert.Equal(TimeSpan.FromSeconds(expected), SocketsOf(primary).ConnectTimeout);
     }
 
     [Fact]
@@ -367,6 +401,9 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(3, _connects.Distinct().Count());
         Assert.Equal(warnings, caller.Services.GetFakeLogCollector().GetSnapshot().Count(static record => record.Id.Name == "FailoverHeldUp"));
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_underlyingHandler")]
+    private static extern ref SocketsHttpHandler SocketsOf(HttpClientHandler handler);
 
     private static void AddGrpcClient(IServiceCollection services) =>
         services.AddGrpcClient<Names.NamesClient>(static options => options.Address = new("http://_grpc.stock")).AddServiceDiscovery();

@@ -43,28 +43,33 @@ public sealed class AutomaticUrlTests
     }
 
     [Theory]
-    [InlineData("Development", null, "localhost", false)]
-    [InlineData("Production", null, "stock.dev.localhost", true)]
-    [InlineData("Development", "stock.dev.localhost", "stock.dev.localhost", false)]
-    [InlineData("Production", "stock.dev.localhost", "stock.dev.localhost", false)]
-    public async Task Name_under_localhost_is_replaced_in_development_and_causes_a_warning_elsewhere(
-        string environment, string? address, string expected, bool warns)
+    [InlineData("Development", "stock.dev.localhost", null, null, "localhost")]
+    [InlineData("Production", "stock.dev.localhost", null, null, null)]
+    [InlineData("Development", "stock.dev.localhost", "stock.dev.localhost", null, "stock.dev.localhost")]
+    [InlineData("Production", "stock.dev.localhost", "stock.dev.localhost", null, "stock.dev.localhost")]
+    [InlineData("Development", "127.0.0.1", null, 5001, "127.0.0.1")]
+    [InlineData("Production", "127.0.0.1", null, 5001, null)]
+    [InlineData("Production", "127.0.0.1", "10.1.2.3", 5001, "10.1.2.3")]
+    [InlineData("Production", "10.1.2.3", null, 5001, "10.1.2.3")]
+    public async Task Outside_development_a_loopback_URL_is_registered_only_with_an_explicit_address(
+        string environment, string host, string? address, int? port, string? expected)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
         builder.Logging.AddProvider(new FakeLoggerProvider(_log));
 
-        // Kestrel cannot bind such a name to port 0, so the test uses a substitute.
-        builder.Services.AddSingleton(ServerAt("http://stock.dev.localhost:5001"))
-            .AddCoordination(server.ConnectionString).UseTestClock().AddServiceRegistration("orders", options => options.Address = address);
+        // Kestrel cannot bind a name under .localhost to port 0, so the test uses a substitute.
+        builder.Services.AddSingleton(ServerAt($"http://{host}:5001")).AddCoordination(server.ConnectionString).UseTestClock()
+            .AddServiceRegistration("orders", options => (options.Address, options.Port) = (address, port));
         using IHost app = builder.Build();
 
         await app.StartAsync();
         RegistrationStatus status = await SettledAsync(app);
         await app.StopAsync();
 
-        Assert.Equal((RegistrationState.Registered, expected, 5001), (status.State, status.Instance?.Address, status.Instance?.Port));
-        Assert.Equal(warns ? [3313] : [], _log.GetSnapshot().Where(static log => log.Level >= LogLevel.Warning).Select(static log => log.Id.Id));
+        Assert.Equal(expected is null ? null : $"http://{expected}:5001/", status.Instance?.ToUri()?.AbsoluteUri);
+        Assert.Equal(expected is null, status.Error?.Message.Contains("set Address", StringComparison.Ordinal) == true);
+        Assert.Equal(expected is null, _log.Problems().Length > 0);
     }
 
     [Fact]

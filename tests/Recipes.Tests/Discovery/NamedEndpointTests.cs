@@ -72,6 +72,18 @@ public sealed class NamedEndpointTests
         Assert.Empty(ServiceInstanceJson.Read(Encoding.UTF8.GetBytes($$"""{"name":"stock","endpoints":{{endpoints}}}""")).Endpoints);
 
     [Theory]
+    [InlineData("[1]")]
+    [InlineData("""{"http":1}""")]
+    [InlineData("""{"http":"@other.test/"}""")]
+    [InlineData("""{"http":"http://other.test/shop"}""")]
+    public void The_JSON_property_named_paths_is_ignored_if_it_does_not_map_names_to_paths(string paths)
+    {
+        ServiceInstance instance = ServiceInstanceJson.Read(Encoding.UTF8.GetBytes($$"""{"address":"10.0.0.1","port":81,"paths":{{paths}}}"""));
+
+        Assert.Equal("http://10.0.0.1:81/", instance.FindEndpoint("http")?.AbsoluteUri);
+    }
+
+    [Theory]
     [InlineData("http://_grpc.stock/a?b", "stock", "http://10.0.0.1:5001/a?b")]
     [InlineData("https+http://_grpc.stock/a", "_grpc.stock", "http://10.0.0.1/a")]
     public void A_host_prefix_with_an_underscore_selects_a_named_endpoint_unless_the_prefix_is_part_of_the_service_name(

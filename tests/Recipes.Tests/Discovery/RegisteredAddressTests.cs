@@ -25,7 +25,7 @@ public sealed class RegisteredAddressTests
     [InlineData("http://[::]:80", "fd00::1")]
     [InlineData("http://[fd00::5]:80", "fd00::5")]
     [InlineData("http://0.0.0.0:80 http://[::]:81", null)]
-    [InlineData("http://[::1]:80", null)]
+    [InlineData("http://[::1]:80 http://0.0.0.0:80", null)]
     [InlineData("http://unix:/run/stock.sock", null)]
     public void Explicit_port_gets_an_IPv6_address_only_if_the_web_server_listens_there(string serverUrls, string? expected)
     {
@@ -47,6 +47,46 @@ public sealed class RegisteredAddressTests
     [InlineData("", "http://[::]:80", null)]
     public void Other_machines_register_their_first_IPv4_address_or_their_host_name(string own, string urls, string? expected) =>
         Assert.Equal(expected ?? Dns.GetHostName(), Describe(new(), urls, own).Address);
+
+    [Theory]
+    [InlineData(80, null, "http://10.0.0.8:81 http://10.0.0.9:80 https://10.0.0.9:443", "10.0.0.9")]
+    [InlineData(null, 443, "http://10.0.0.8:80 https://10.0.0.9:443", "10.0.0.9")]
+    [InlineData(null, 443, "http://10.0.0.9:443", "10.0.0.9")]
+    [InlineData(80, 8443, "https://10.0.0.8:443 http://10.0.0.9:80", "10.0.0.9")]
+    [InlineData(80, null, "http://127.0.0.1:80 http://10.0.0.9:81 http://*:80", "10.0.0.5")]
+    [InlineData(80, null, "http://127.0.0.1:8080", "10.0.0.5")]
+    [InlineData(80, null, "http://10.0.0.9:8080", "10.0.0.5")]
+    public void Explicit_ports_select_among_the_URLs_of_the_web_server_and_get_no_other_port(
+        int? port, int? sslPort, string serverUrls, string expected)
+    {
+        ServiceInstance instance = ServiceEndpoint.Describe(
+            "stock", "one", new() { Port = port, SslPort = sslPort }, [], default, serverUrls: serverUrls.Split(' '), ownAddresses: Addresses("10.0.0.5"));
+
+        Assert.Equal((expected, port, sslPort), (instance.Address, instance.Port, instance.SslPort));
+    }
+
+    [Theory]
+    [InlineData(80, "10.0.0.9", 443)]
+    [InlineData(8080, "10.0.0.8", null)]
+    public void Explicit_port_selects_among_the_URLs_of_the_option(int port, string address, int? sslPort)
+    {
+        ServiceInstance instance = Describe(new() { Port = port }, "http://10.0.0.8:81 https://10.0.0.9:443 http://10.0.0.9:80");
+
+        Assert.Equal((address, port, sslPort), (instance.Address, instance.Port, instance.SslPort));
+    }
+
+    [Theory]
+    [InlineData("http://*:80/shop", "/shop")]
+    [InlineData("http://*:80/shop/ http://10.0.0.5:80/shop http://*:81/admin", "/shop")]
+    [InlineData("http://*:80/shop http://*:80/admin", "/")]
+    [InlineData("http://*:80/shop http://*:80", "/")]
+    public void Path_is_registered_if_every_URL_of_the_port_has_it(string urls, string expected)
+    {
+        ServiceInstance instance = Describe(new(), urls);
+
+        Assert.Equal(expected, instance.FindEndpoint("http")?.AbsolutePath);
+        Assert.Equal(instance, ServiceInstanceJson.Read(ServiceInstanceJson.Write(DefaultUriSpec.AddTo(instance))));
+    }
 
     [Fact]
     public void Explicit_address_and_port_win()
@@ -80,16 +120,18 @@ public sealed class RegisteredAddressTests
     [Theory]
     [InlineData("https://{host}:443 https://localhost:443 http://{host}:5001 http://localhost:5001")]
     [InlineData("http://{host}:5001 http://*:80")]
+    [InlineData("http://{host}:5001 http://*:80", false)]
+    [InlineData("http://{host}:5001 http://*:80", false, "stock.test")]
     [InlineData("Health=http://{host}:81 Http=http://{host}:5001")]
-    public void Name_under_localhost_registers_like_localhost_in_development(string urls)
+    public void Name_under_localhost_registers_like_localhost(string urls, bool isLocal = true, string? address = null)
     {
         Assert.Equal(At("localhost"), At("Stock.Dev.Localhost"));
 
-        ServiceInstance At(string host) => Describe(new(), urls.Replace("{host}", host, StringComparison.Ordinal), isLocal: true);
+        ServiceInstance At(string host) => Describe(new() { Address = address }, urls.Replace("{host}", host, StringComparison.Ordinal), isLocal: isLocal);
     }
 
     [Theory]
-    [InlineData("stock.dev.localhost", false)]
+    [InlineData("stock.localhost.example", false)]
     [InlineData("stock.localhost.example", true)]
     [InlineData("notlocalhost", true)]
     public void Other_host_names_are_registered_unchanged(string host, bool isLocal)

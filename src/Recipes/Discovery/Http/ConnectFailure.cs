@@ -10,8 +10,10 @@ internal static class ConnectFailure
         HttpRequestException e => e.HttpRequestError
             is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
 
-        // SocketsHttpHandler reports its ConnectTimeout this way. From another handler, it could be the timeout of a request that was sent.
-        OperationCanceledException { InnerException: TimeoutException } => PrimaryOf(inner) is SocketsHttpHandler,
+        // .NET's handlers report their connect timeout this way. From another handler, including one that derives from HttpClientHandler,
+        // it could be the timeout of a request that was sent.
+        OperationCanceledException { InnerException: TimeoutException } =>
+            PrimaryOf(inner) is { } primary && (primary is SocketsHttpHandler || primary.GetType() == typeof(HttpClientHandler)),
         _ => false,
     };
 

@@ -14,7 +14,7 @@ internal static class HandlerPipeline
 
     public static void Adjust(HttpMessageHandlerBuilder handlers)
     {
-        if (handlers.PrimaryHandler is SocketsHttpHandler sockets)
+        if (PrimaryHandler.SocketsOf(handlers.PrimaryHandler) is { } sockets)
         {
             // Several HttpClients that share the primary handler can be created concurrently.
             lock (PrimaryGate)

@@ -37,8 +37,12 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
         foreach (string scheme in Schemes)
         {
             LogicalAddress single = this with { Schemes = [scheme] };
-            if (snapshot.Instances.Any(instance => instance.AcceptsCalls() && single.Fits(instance)))
-                return snapshot with { Instances = [.. snapshot.Instances.Where(single.Fits)] };
+            if (!snapshot.Instances.Any(instance => instance.AcceptsCalls() && single.Fits(instance)))
+                continue;
+
+            // Keep the list itself where possible, because a picker applies only the difference between two lists of the same watch.
+            ServiceInstance[] fitting = [.. snapshot.Instances.Where(single.Fits)];
+            return fitting.Length == snapshot.Instances.Count ? snapshot : snapshot with { Instances = fitting };
         }
 
         return snapshot;
@@ -49,7 +53,7 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
         Schemes, snapshot.Instances.Where(static instance => instance.AcceptsCalls()).Select(EndpointOf).OfType<Uri>());
 
     /// <summary>Rewrites the URI <paramref name="wanted"/> to address an instance for which <see cref="Fits"/> is true.</summary>
-    public Uri At(ServiceInstance instance, Uri wanted) => new(EndpointOf(instance)!.AbsoluteUri.TrimEnd('/') + wanted.PathAndQuery);
+    public Uri At(ServiceInstance instance, Uri wanted) => BasePath.Combine(EndpointOf(instance)!, wanted.PathAndQuery);
 
     private static int? EndpointEnd(string host) =>
         host.StartsWith('_') && !host.EndsWith('.') && host.IndexOf('.', StringComparison.Ordinal) is > 1 and int dot ? dot : null;
