@@ -1,10 +1,11 @@
+using Coordination.Protocol;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Enforces <c>db.autocreate=no</c> and <c>datadir.autocreate=no</c>, so that a wrong path or a lost disk does not look like an empty
-/// tree.
+/// Keeps a wrong path or a lost disk from looking like an empty tree or an empty log. It also enforces <c>db.autocreate=no</c> and
+/// <c>datadir.autocreate=no</c>.
 /// </summary>
 internal static class ExpectedData
 {
@@ -25,7 +26,7 @@ internal static class ExpectedData
         RequireDirectory(disk, storage.LogFiles);
     }
 
-    /// <summary>Opens a standalone server's data. No other server could replace lost data, so it refuses to start without any.</summary>
+    /// <summary>Opens a standalone server's data. No other server could replace lost data, so it refuses to start if some is missing.</summary>
     /// <param name="admit">Can refuse the start. It runs before the data is marked as standalone, so that a refused member can still rejoin.</param>
     /// <exception cref="StorageException">The data is missing, damaged or inconsistent.</exception>
     public static StorageEngine Open(IDisk disk, StorageOptions storage, CoordinationServerOptions options, Action admit)
@@ -36,6 +37,9 @@ internal static class ExpectedData
                 $"There is no data in '{storage.SnapshotFiles}', and db.autocreate is off. Check dataDir, restore a backup of this "
                 + $"standalone server, or create the file '{PermissionIn(storage.DataDirectory)}' to start with an empty database.");
         }
+
+        if (HasRunHere(disk, storage) && !IsPermitted(disk, storage))
+            RequireLog(disk, storage);
 
         StorageEngine engine = StorageEngine.Open(disk, storage);
         try
@@ -58,13 +62,13 @@ internal static class ExpectedData
         }
     }
 
-    /// <summary>
-    /// Whether a server without data may start with an empty database: <c>db.autocreate</c> is on, or a file named <c>initialize</c>
-    /// exists. This check does not delete that file.
-    /// </summary>
+    /// <summary>Whether a server without data may start with an empty database.</summary>
     public static bool MayBeNew(IDisk disk, StorageOptions storage, CoordinationServerOptions options) =>
-        options.CreateDatabase || disk.Exists(PermissionIn(storage.DataDirectory))
-        || (storage.DataLogDirectory is { } logs && disk.Exists(PermissionIn(logs)));
+        options.CreateDatabase || IsPermitted(disk, storage);
+
+    /// <summary>Whether a file named <c>initialize</c> exists. This check does not delete that file.</summary>
+    public static bool IsPermitted(IDisk disk, StorageOptions storage) =>
+        disk.Exists(PermissionIn(storage.DataDirectory)) || (storage.DataLogDirectory is { } logs && disk.Exists(PermissionIn(logs)));
 
     /// <summary>
     /// Removes the <c>initialize</c> file once the directory has data. If the file stayed, a later loss of data would look like a new
@@ -74,8 +78,9 @@ internal static class ExpectedData
     {
         if (storage.DataLogDirectory is { } logs)
         {
-            // The next startup accepts a log directory without logs only if it has the lock file, so make that file's name durable.
+            // The next startup detects a lost log directory by the two lock files, so make their names durable.
             disk.SyncDirectory(logs);
+            disk.SyncDirectory(storage.DataDirectory);
             SmallFile.Remove(disk, PermissionIn(logs));
         }
 
@@ -125,14 +130,24 @@ internal static class ExpectedData
     private static string PermissionIn(string directory) => Path.Combine(directory, Permission);
 
     /// <summary>
-    /// Refuses to start if the log disk was lost: the snapshots alone lack acknowledged writes, yet the member could still win an election.
+    /// Whether a server has used the data directory, and so had a log directory too. A restore also leaves a lock file, but it may not know
+    /// the log directory. Its commit record ends with the new identity until the first standalone start replaces that record.
+    /// </summary>
+    private static bool HasRunHere(IDisk disk, StorageOptions storage) =>
+        HasLockFile(disk, storage.DataDirectory)
+        && !(new CommitRecordFile(disk, storage).TryRead() is { ChosenAt.Epoch: >= RestoredHistory.FirstEpoch } record && record.Committed == record.ChosenAt);
+
+    private static bool HasLockFile(IDisk disk, string directory) => disk.Exists(Path.Combine(directory, DataDirectoryLock.FileName));
+
+    /// <summary>
+    /// Refuses to start if the log disk was lost, because the snapshots alone lack acknowledged writes.
     /// Having no log is normal before the first write or after installing a leader's snapshot, but then the log directory has a lock file.
     /// </summary>
     private static void RequireLog(IDisk disk, StorageOptions storage)
     {
         // If the logs are in the snapshot directory, a later check rejects them with better advice.
         if (!DataDirectory.IsSplit(storage)
-            || disk.Exists(Path.Combine(storage.DataLogDirectory!, DataDirectoryLock.FileName))
+            || (HasLockFile(disk, storage.DataLogDirectory!) && disk.Exists(storage.LogFiles))
             || HoldsData(disk, storage.LogFiles)
             || !Holds(disk, storage.SnapshotFiles, DataFileName.LooksLikeSnapshot)
             || Holds(disk, storage.SnapshotFiles, DataFileName.LooksLikeLog))
@@ -141,7 +156,7 @@ internal static class ExpectedData
         }
 
         throw new DataDirectoryException(
-            $"'{storage.SnapshotFiles}' has snapshots, but there is no log in '{storage.LogFiles}', and db.autocreate is off. Starting "
+            $"'{storage.SnapshotFiles}' has snapshots, but there is no log in '{storage.LogFiles}'. Starting "
             + "would lose all writes since the newest snapshot. Check dataLogDir and that its disk is mounted. "
             + $"If the log is lost on an ensemble member, move '{storage.SnapshotFiles}' away so that the member gets all data "
             + $"from the others. On a standalone server, restore the log from a backup, or create the file "
