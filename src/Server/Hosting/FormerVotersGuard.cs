@@ -1,26 +1,21 @@
-using System.Diagnostics.CodeAnalysis;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
-using Coordination.Server.Consensus;
-using Coordination.Server.Network.Ensemble;
 using Coordination.Server.Storage;
 
 namespace Coordination.Server.Hosting;
 
 /// <summary>
-/// Keeps a former member from serving alone while the rest of its ensemble runs. It covers the starts that <see cref="OnlyVoterGuard"/>
-/// cannot judge by a version. Those are also a way to recover or inspect data, so it refuses only if it reaches a quorum of the other voters.
-/// The data directory must be locked.
+/// Keeps a former member from serving alone, because the rest of its ensemble may serve too, now or later. It covers the starts that
+/// <see cref="OnlyVoterGuard"/> cannot judge by a version. The data directory must be locked.
 /// </summary>
-internal sealed class FormerVotersGuard(
-    CoordinationServerOptions options, IDisk disk, ServerEnvironment environment, Action<string> warn, CancellationToken cancellationToken)
+internal sealed class FormerVotersGuard(CoordinationServerOptions options, IDisk disk, ServerEnvironment environment, Action<string> warn)
 {
     private readonly LocalMembersFile _record = new(disk, options.DataDirectory);
     private readonly string _permission = OnlyVoterGuard.PermissionIn(options.DataDirectory);
 
     private EnsembleOptions Ensemble => options.Ensemble;
 
-    /// <exception cref="ServerConfigurationException">The other voters are running.</exception>
+    /// <exception cref="ServerConfigurationException">The last member list has other voters.</exception>
     public void AdmitStandalone()
     {
         // With neither a file nor a list, EnsembleResolver has already refused a member's data.
@@ -32,7 +27,7 @@ internal sealed class FormerVotersGuard(
     }
 
     /// <summary>Checks and records the lists that a member starts with, and recalls the addresses that they lack.</summary>
-    /// <exception cref="ServerConfigurationException">The member would lead alone, and the other voters are running.</exception>
+    /// <exception cref="ServerConfigurationException">The member would lead alone although its last list has other voters.</exception>
     public void AdmitMember(QuorumConfiguration committed, QuorumConfiguration? proposed)
     {
         if (environment.IsEmbedded)
@@ -45,7 +40,8 @@ internal sealed class FormerVotersGuard(
         if (last is { IsOriginal: true })
             Ensemble.Listed = WildcardAddress.Replace(Ensemble.Listed ?? committed, last.Members, id);
 
-        bool isListInDataDirectory = options.ReconfigEnabled && Ensemble.ListFile is null;
+        // A list in the data directory is as current as the record, unless an operator has discarded it on purpose.
+        bool isListInDataDirectory = options.ReconfigEnabled && Ensemble.ListFile is null && (committed.Version > 0 || Ensemble.OverridesStoredList);
         if (isListInDataDirectory || OtherVoters(committed, id).Length > 0)
         {
             Record(committed);
@@ -74,30 +70,16 @@ internal sealed class FormerVotersGuard(
 
         string voters = string.Join(", ", others.Select(static voter => Invariant($"server {voter.Id} ({voter.Addresses[0].Election})")));
         string found = $"This server's settings list no other voter, but its data belonged to an ensemble with {voters}";
-        if (disk.Exists(_permission))
-        {
-            _record.Clear();
-            warn($"{found}. It has now left that ensemble, as the file '{_permission}' allowed");
-            return;
-        }
-
-        string leave = $"To leave that ensemble for good, create the empty file '{_permission}' and restart";
-        if (last.IsOriginal && last.Members.Find(last.Id) is not null && FormQuorum(others, last.Members))
+        if (!disk.Exists(_permission))
         {
             throw new ServerConfigurationException(
-                $"{found}. Enough of them are running to form a quorum, so this server refuses to serve alone: two clients could hold one lock. "
-                + $"Give it the current member list. {leave}. This server then lacks the writes that only they have");
+                $"{found}. It refuses to serve alone, because two clients could then hold one lock. Give it the current member list. If those "
+                + $"voters are stopped for good or this data is a copy, create the empty file '{_permission}' and restart. This server then "
+                + "lacks the writes that only they have");
         }
 
-        warn($"{found}. It now serves alone. If they serve too, the data diverges and two clients can hold one lock. If this is a mistake, stop it "
-            + $"and see 'Continue with one voter' in docs/server/ensembles.md. {leave}");
-    }
-
-    [SuppressMessage("Usage", "VSTHRD002", Justification = "Recovery is synchronous and has no synchronization context, and the wait is limited.")]
-    private bool FormQuorum(QuorumMember[] voters, QuorumConfiguration list)
-    {
-        long[] running = RunningVoters.FindAsync(voters, new PeerResolver(), environment.Time, cancellationToken).GetAwaiter().GetResult();
-        return new Membership(list).IsQuorum(voter => running.Contains(voter));
+        _record.Clear();
+        warn($"{found}. It has now left that ensemble, as the file '{_permission}' allowed");
     }
 
     private LocalMembers? ReadLast()

@@ -8,7 +8,6 @@ public sealed class GrowthByHandTests : IAsyncDisposable
 {
     private const string Permission = "data/lead-alone";
     private const string Record = "data/members.local";
-    private const string Warning = "It now serves alone";
 
     private readonly HostFolders _hosts = new();
 
@@ -25,7 +24,7 @@ public sealed class GrowthByHandTests : IAsyncDisposable
     [InlineData(First.OneVoter, false)]
     [InlineData(First.Standalone, true)]
     [InlineData(First.OneVoter, true)]
-    public async Task A_former_member_refuses_to_serve_alone_beside_a_quorum_and_can_still_rejoin(First first, bool usesVariables)
+    public async Task A_former_member_refuses_to_serve_alone_and_can_still_rejoin(First first, bool usesVariables)
     {
         _hosts.UsesVariables = usesVariables;
         await GrowAndRedeployAsync(first);
@@ -43,16 +42,22 @@ public sealed class GrowthByHandTests : IAsyncDisposable
     [Theory]
     [InlineData(First.Standalone)]
     [InlineData(First.OneVoter)]
-    public async Task Without_a_quorum_of_the_others_it_starts_with_a_warning_and_checks_again_at_the_next_start(First first)
+    public async Task After_a_power_failure_it_refuses_to_serve_alone_before_the_others_have_started(First first)
     {
         await GrowAndRedeployAsync(first);
-        await _hosts.KillAsync(3);
+        await _hosts.KillAsync(2, 3);
 
-        await _hosts.StartAsync(1);
+        await AssertRefusedAsync();
+    }
 
-        AssertWarned();
-        await _hosts.KillAsync(1);
-        await _hosts.StartAsync(3);
+    [Fact]
+    public async Task Turning_reconfiguration_on_without_a_file_does_not_let_it_serve_alone()
+    {
+        _hosts.UsesVariables = true;
+        await GrowAndRedeployAsync(First.OneVoter);
+
+        _hosts.Deploy(1, 1);
+
         await AssertRefusedAsync();
     }
 
@@ -73,33 +78,19 @@ public sealed class GrowthByHandTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_copy_in_another_directory_or_on_another_host_starts_with_a_warning()
+    public async Task A_copy_in_another_directory_or_on_another_host_needs_the_permission_too()
     {
         await GrowAndRedeployAsync(First.Standalone);
         _hosts.CopyFrom(_hosts.PathOf(1, ""), 4);
-        _hosts.Edit(1, "zoo.cfg", _hosts.PathOf(1, "data"), _hosts.PathOf(4, "data"));
-        await _hosts.StartAsync(1);
-        AssertWarned();
-        await _hosts.KillAsync(1);
-
-        DeployFirst(First.Standalone);
         _hosts.Edit(1, Record, "host=", "host=other-");
+        await AssertRefusedAsync();
+
+        _hosts.Edit(1, "zoo.cfg", _hosts.PathOf(1, "data"), _hosts.PathOf(4, "data"));
+        await AssertRefusedAsync();
+
+        _hosts.Touch(4, Permission);
         await _hosts.StartAsync(1);
-
-        AssertWarned();
-    }
-
-    [Fact]
-    public async Task Another_spelling_of_the_directory_is_no_copy()
-    {
-        await GrowAndRedeployAsync(First.Standalone);
-        _hosts.Edit(1, "zoo.cfg", _hosts.PathOf(1, "data"), _hosts.PathOf(1, "data") + "/./");
-        await AssertRefusedAsync();
-
-        PlatformFeatures.RequireSymbolicLinks();
-        Directory.CreateSymbolicLink(_hosts.PathOf(2, "link"), _hosts.PathOf(1, ""));
-        _hosts.Edit(1, "zoo.cfg", _hosts.PathOf(1, "data"), _hosts.PathOf(2, "link/data"));
-        await AssertRefusedAsync();
+        await _hosts.WaitForZnodeAsync("/written");
     }
 
     [Fact]
@@ -128,7 +119,7 @@ public sealed class GrowthByHandTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_standalone_start_is_also_refused_after_a_reconfiguration_until_the_server_is_removed()
+    public async Task A_standalone_start_is_also_refused_after_a_reconfiguration_and_after_the_server_is_removed()
     {
         await _hosts.GrowAsync();
         await _hosts.KillAsync(1);
@@ -140,13 +131,12 @@ public sealed class GrowthByHandTests : IAsyncDisposable
         await _hosts.WaitForAsync(1, 2, 3);
         await _hosts.RemoveAsync(1);
         DeployFirst(First.Standalone);
-        await _hosts.StartAsync(1);
 
-        AssertWarned();
+        await AssertRefusedAsync();
     }
 
     [Fact]
-    public async Task A_server_that_shrank_to_one_is_not_warned_even_if_an_earlier_release_left_the_record_unchanged()
+    public async Task A_server_that_shrank_to_one_starts_even_if_an_earlier_release_left_the_record_unchanged()
     {
         await _hosts.GrowAsync();
         string record = await File.ReadAllTextAsync(_hosts.PathOf(1, Record));
@@ -195,13 +185,8 @@ public sealed class GrowthByHandTests : IAsyncDisposable
     private async Task AssertRefusedAsync()
     {
         var refusal = await Assert.ThrowsAsync<ServerConfigurationException>(() => _hosts.StartAsync(1));
-        AssertNamesVotersAndRemedy(refusal.Message);
+        Assert.Matches(@"server 2 \(127.*server 3 \(127.*lead-alone", refusal.Message);
     }
 
-    private void AssertWarned() =>
-        AssertNamesVotersAndRemedy(Assert.Single(_hosts.LogOf(1).Split('\n'), static line => line.Contains(Warning, StringComparison.Ordinal)));
-
     private void AssertQuiet() => Assert.DoesNotContain("lead-alone", _hosts.LogOf(1), StringComparison.Ordinal);
-
-    private static void AssertNamesVotersAndRemedy(string message) => Assert.Matches(@"server 2 \(127.*server 3 \(127.*lead-alone", message);
 }

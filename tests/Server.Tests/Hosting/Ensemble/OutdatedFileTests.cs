@@ -160,13 +160,15 @@ public sealed class OutdatedFileTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_survivor_whose_current_dynamic_file_is_edited_leads_alone_also_after_an_upgrade_with_a_deployment()
+    public async Task A_survivor_whose_current_dynamic_file_is_edited_needs_the_permission_once_also_after_an_upgrade_with_a_deployment()
     {
         await ApplyAsync(Change.Grown);
         await _hosts.KillAsync(1, 2, 3);
         string dynamic = File.ReadAllLines(_hosts.PathOf(1, "zoo.cfg"))[^1].Split('=', 2)[1];
 
         await File.WriteAllTextAsync(dynamic, $"server.1={_hosts.LineOf(1)}\n");
+        await Assert.ThrowsAsync<ServerConfigurationException>(() => _hosts.StartAsync(1));
+        _hosts.Touch(1, Permission);
         await _hosts.StartAsync(1);
 
         await _hosts.WaitForAsync(1);
@@ -271,12 +273,13 @@ public sealed class OutdatedFileTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_standalone_server_starts_on_a_members_data()
+    public async Task A_standalone_server_starts_on_a_members_data_with_the_permission()
     {
         await ApplyAsync(Change.Grown);
         await _hosts.KillAsync(1, 2, 3);
         Apply(Slip.ZooCfg);
         _hosts.Edit(1, "zoo.cfg", "standaloneEnabled=false", "");
+        _hosts.Touch(1, Permission);
 
         await _hosts.StartAsync(1);
 
