@@ -42,6 +42,6 @@ internal static class CoverageProbes
         "HandOverFailed", "empty-entry-first", "log-cut-failed", "refused-BadArguments", "session-closed-twice", "session-upgraded-twice",
         "snapshot-stopped-coming",
         "DigestsDisagree", "Diverged", "HistoryElsewhere", "LeaderRefused", "LearnerRefused", "QuarantineFull", "VoteRefused",
-        "history-unreadable", "stopped-by-damage",
+        "history-unreadable", "stopped-by-damage", "AwaitsHistories",
     ];
 }

@@ -86,7 +86,11 @@ internal sealed class DiskLosses(SimulatedCluster cluster)
         Quorum quorum = cluster.Rules.Members.Present.Quorum;
         VoterSet left = default;
         foreach (long sid in quorum.Voters)
-            left = except.Contains(sid) || !cluster.Server(sid).Condition.IsReliable ? left : left.Union(quorum.Only(sid));
+        {
+            if (!except.Contains(sid) && cluster.Server(sid) is { Condition.IsReliable: true, AwaitsHistories: false })
+                left = left.Union(quorum.Only(sid));
+        }
+
         return quorum.IsHeldBy(left);
     }
 

@@ -26,6 +26,12 @@ internal sealed record RareFeatures
     /// <summary>Whether the scenario corrupts trees on purpose. If it does not, a wrong digest fails the run immediately.</summary>
     public bool Diverges { get; init; }
 
+    /// <summary>
+    /// Whether members of the current version have the default <c>db.autocreate=yes</c>. Otherwise a first start has an <c>initialize</c>
+    /// file, and a wiped member has <c>db.autocreate=no</c>.
+    /// </summary>
+    public bool AutoCreates { get; init; }
+
     /// <summary>Chooses the features with a separate random source, so that the rest of the plan is unaffected.</summary>
     public static RareFeatures Draw(ulong seed)
     {
@@ -35,6 +41,7 @@ internal sealed record RareFeatures
             HasQuotas = random.NextBool(600),
             WrongPasswords = random.NextBool(600) ? 200 : 0,
             DuplicateVotes = random.NextBool(600) ? random.Of(20, 200) : 0,
+            AutoCreates = random.NextBool(800),
         };
     }
 }

@@ -196,6 +196,7 @@ internal enum PeerTraceKind
     QuarantineFull,
     DigestsDisagree,
     HistoryElsewhere,
+    AwaitsHistories,
     AwaitsRestoredMember,
     ExcludedAsForeign,
     VotersDiffer,

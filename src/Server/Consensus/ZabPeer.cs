@@ -33,7 +33,7 @@ internal sealed class ZabPeer : IPeer
         Membership = new Membership(start.Configuration);
         if (start.Proposed is { } proposed)
             Membership.Propose(proposed);
-        Election = new LeaderElection(ElectionOptions.From(options), Membership.ToElectorate());
+        Election = new LeaderElection(ElectionOptions.From(options) with { MayHaveLostData = start.MayHaveLostData }, Membership.ToElectorate());
         SizeLimit = new ApacheSizeLimit(Context, Membership);
         SizeLimit.Update();
         Changes = new MembershipChanges(Context, Membership, Election, SizeLimit);

@@ -24,6 +24,9 @@ internal sealed record ZabStart(
     /// <summary>Whether this member has no data and may help to start a new ensemble, once it knows that no other voter has data.</summary>
     public bool MayBootstrap { get; init; }
 
+    /// <summary>Whether this member has no data and votes, although it may have lost its disk. See <see cref="Election.HistoryReports"/>.</summary>
+    public bool MayHaveLostData { get; init; }
+
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 

@@ -38,6 +38,9 @@ internal sealed partial class IntegrityLog(ILogger logger)
             case PeerTraceKind.HistoryElsewhere:
                 LogHistoryElsewhere(logger, trace.Sid);
                 return true;
+            case PeerTraceKind.AwaitsHistories:
+                LogAwaitsHistories(logger, trace.Detail);
+                return true;
             case PeerTraceKind.VotersDiffer:
                 LogVotersDiffer(logger, trace.Sid, trace.Detail);
                 return true;
@@ -110,6 +113,12 @@ internal sealed partial class IntegrityLog(ILogger logger)
         "This member has no data, and does not found a new ensemble because server {Sid} has history, which may be the only copy. That "
         + "server's log says why it does not lead. See 'Empty members wait' in docs/server/repair.md")]
     private static partial void LogHistoryElsewhere(ILogger logger, long sid);
+
+    [LoggerMessage(748, LogLevel.Warning,
+        "This member has no data, and does not vote until it knows the history of {Servers}. The only copy of acknowledged writes may be "
+        + "there. Start or repair every voter. To go on and lose such writes, create the empty file 'initialize' in this member's dataDir "
+        + "and restart it. See 'Replace a member that lost its data' in docs/server/ensembles.md")]
+    private static partial void LogAwaitsHistories(ILogger logger, string servers);
 
     [LoggerMessage(755, LogLevel.Warning,
         "Ignoring the votes of server {Sid}: {Detail}. Neither has stored a member list yet. Give all members the same server.N lines. If "

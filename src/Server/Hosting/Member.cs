@@ -117,6 +117,7 @@ internal sealed class Member : IAsyncDisposable
             RepairsDamage = true,
             QuarantineLimit = options.Ensemble.QuarantineLimit,
             TrustsEmpty = !isOutdated && ExpectedData.MayBeNew(disk, storage, options),
+            DoubtsEmpty = options.CreateDatabase && !ExpectedData.IsPermitted(disk, storage),
             TrustsFirstSnapshot = !options.Ensemble.MembersInDataDirectory,
             BootstrapsWhenAllEmpty = options.Ensemble.BootstrapsWhenAllEmpty,
         });

@@ -54,6 +54,9 @@ internal sealed record StorageOptions
     /// </summary>
     public bool TrustsEmpty { get; init; } = true;
 
+    /// <summary>Whether a member that starts a new database assumes that it may have lost an earlier one, because no operator said otherwise.</summary>
+    public bool DoubtsEmpty { get; init; }
+
     /// <summary>Whether a member may vote if it has only the empty snapshot that an earlier start wrote to a new directory.</summary>
     public bool TrustsFirstSnapshot { get; init; } = true;
 

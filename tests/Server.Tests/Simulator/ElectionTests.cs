@@ -15,6 +15,10 @@ public sealed class ElectionTests
         Assert.All(ChangeSweep.All, static sweep => Assert.Null(sweep.At(step: 4, Complication.None).Run(seed: 1).Failure));
 
     [Fact]
+    public void Members_without_data_lose_no_write_and_finish_a_first_election() =>
+        Assert.All(EmptyMemberScenarios.All, static scenario => Assert.Null(scenario.Run(seed: 1).Failure));
+
+    [Fact]
     public void An_emptied_member_does_not_elect_a_foreign_member_that_was_kept_out() =>
         Assert.Null(IntegrityScenarios.ForeignBesideEmptied.Run(seed: 1).Failure);
 

@@ -134,6 +134,8 @@ internal sealed class SimulatedServer : IMemberState
 
     private bool IsCurrent => _cluster.Plan.Kinds.IsCurrent(Sid);
 
+    private bool AutoCreates => IsCurrent && _cluster.Plan.Features.AutoCreates;
+
     private bool HasHeartbeats => IsCurrent && _cluster.Plan.HasHeartbeats;
 
     private ReplicaTime Time => new(LocalTime, SimulatedCluster.Epoch + (_cluster.Now / 1000) + _wallOffset);
@@ -150,6 +152,7 @@ internal sealed class SimulatedServer : IMemberState
         // Keep the limit on log bytes retained for lagging members small, so that runs reach it.
         MaxLaggingLogBytes = _cluster.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
         TrustsEmpty = !Condition.IsWiped,
+        DoubtsEmpty = AutoCreates,
         RepairsDamage = IsCurrent,
         QuarantineLimit = QuarantineLimit,
     };
@@ -966,6 +969,9 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Whether the server's data is lost or unusable and has not been resynchronized. Such a server has no vote.</summary>
     public bool HasLostData => Condition.IsWiped || Condition.IsSetAside;
 
+    /// <summary>Whether the server has no data, and votes for a server with data only after it has heard all other voters.</summary>
+    public bool AwaitsHistories => AutoCreates && Record.CurrentEpoch == 0 && Shadow.Durable == Zxid.Zero;
+
     /// <summary>Whether the server has stored its ensemble's identity durably.</summary>
     public bool KnowsIdentity => Store?.Commits.TryRead() is { } record && record.Id != Guid.Empty;
 
@@ -979,7 +985,7 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>Gives the stopped server an empty disk.</summary>
-    public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = true });
+    public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = !AutoCreates });
 
     /// <summary>Gives the stopped server an empty disk and allows it to vote, as the <c>initialize</c> file does.</summary>
     public void Initialize() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition());

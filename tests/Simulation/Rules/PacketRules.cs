@@ -137,7 +137,8 @@ internal sealed class PacketRules(SimulatedCluster cluster)
 
     private void SentPromise(SimulatedServer server, SentPackets sent, in QuorumPacketView packet)
     {
-        if (packet.Zxid != ReportableZxid(server) && (packet.Zxid != Zxid.Zero || server.HasLostData))
+        bool abstains = packet.Zxid == Vote.Untrusted && server.AwaitsHistories;
+        if (!abstains && packet.Zxid != ReportableZxid(server) && (packet.Zxid != Zxid.Zero || server.HasLostData))
             throw new ViolationException("Z4", $"{server} reports {packet.Zxid}, which does not match its disk");
         if (server.DurableEpoch(EpochFiles.AcceptedName) != sent.Epoch)
             throw new ViolationException("Z2", $"{server} promises epoch {sent.Epoch}, which is not durable");

@@ -64,6 +64,7 @@ internal static class DiskScenarios
     public static readonly Scenario LostDisk = new("A member loses its disk while the only other copy is down", static context =>
     {
         context.Begin();
+        context.Until("every member has a transaction", () => Array.TrueForAll(context.Cluster.Servers, static server => server.Shadow.DurableCount > 0));
         for (long intact = 1; intact <= 3; intact++)
         {
             long away = 1 + (intact % 3);

@@ -34,6 +34,7 @@ internal static class ScenarioCatalog
         DiskScenarios.LostDisk,
         DiskScenarios.DisksLostOneByOne,
         DiskScenarios.HangingLeader,
+        .. EmptyMemberScenarios.All,
         .. SlowDiskScenarios.All,
         .. AheadOfDiskScenarios.All,
         IntegrityScenarios.LeftoverVolume,

@@ -16,6 +16,9 @@ internal sealed record ElectionOptions
     /// <summary>Whether a server with no epoch yet ignores <see cref="MaxEpochJump"/>, so that it can join a restored ensemble.</summary>
     public bool AdoptsAnyFirstVersion { get; init; }
 
+    /// <inheritdoc cref="ZabStart.MayHaveLostData"/>
+    public bool MayHaveLostData { get; init; }
+
     /// <summary>How long an election can last before it counts as stuck (see <see cref="SearchProgress"/>), or 0 for no limit.</summary>
     public int Timeout { get; init; }
 
@@ -79,6 +82,10 @@ internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid La
 /// <param name="State">The new role, or <see cref="PeerState.Looking"/> to start again.</param>
 /// <param name="Vote">The winning vote.</param>
 /// <param name="NewConfiguration">The newer configuration with which to start again.</param>
-internal sealed record ElectionOutcome(PeerState State, Vote Vote, QuorumConfiguration? NewConfiguration = null);
+internal sealed record ElectionOutcome(PeerState State, Vote Vote, QuorumConfiguration? NewConfiguration = null)
+{
+    /// <summary>Whether this server joins a leader that it could not have voted for. Its promise must then not count toward a quorum.</summary>
+    public bool Abstains { get; init; }
+}
 
 internal readonly record struct OutgoingNotification(long To, ElectionNotification Notification);

@@ -16,6 +16,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private readonly SortedSet<long> _unreachable = [];
     private readonly SearchProgress _search = new(options.MyId, options.Timeout);
     private readonly BootstrapGate _bootstrap = new(options.Timeout);
+    private readonly HistoryReports _reports = new(options.MyId, options.MayHaveLostData);
 
     // The vote of a server that claims to be LEADING, although this server has not seen a quorum of votes for it.
     private Vote? _unconfirmed;
@@ -32,7 +33,6 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
     // The last zxid known to be committed. This server does not vote for a candidate that lacks it.
     private Zxid _agreed;
-    private bool _isObserver;
 
     /// <summary>The notifications to send, which the caller removes. Only the last one for each receiver is needed.</summary>
     public List<OutgoingNotification> Outbox { get; } = [];
@@ -62,6 +62,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>The id of a member that has data and so blocks this voter's vote for a candidate without data; otherwise null.</summary>
     public long? Awaited => IsRunning && HasVote ? _bootstrap.FindObstacle(Current) : null;
 
+    /// <summary>The voters because of which this member, which has no data, does not support the best candidate yet.</summary>
+    public long[] AwaitedHistories => FindWithheld() is { } vote ? FindAwaited(vote) : [];
+
     /// <summary>When <see cref="Tick"/> is next due, or <see cref="long.MaxValue"/>.</summary>
     public long NextTickAt => Math.Min(Math.Min(_resendAt, _finalAt != Never ? _finalAt : _renewsAt), IsRunning ? _search.NextTickAt : Never);
 
@@ -72,7 +75,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     public Electorate Electorate { get; private set; } = electorate;
 
     /// <summary>Whether this server's own vote counts.</summary>
-    public bool HasVote => !_isObserver && Electorate.IsVoter(options.MyId) && _initial.Zxid != Vote.Untrusted;
+    public bool HasVote => !IsObserver && Electorate.IsVoter(options.MyId) && _initial.Zxid != Vote.Untrusted;
+
+    private bool IsObserver => _candidacy is { IsObserver: true };
 
     private bool IsRunning => _resendAt != Never;
 
@@ -84,11 +89,11 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         State = PeerState.Looking;
         Electorate = candidacy.Electorate;
         Outcome = null;
-        _isObserver = candidacy.IsObserver;
         _candidacy = candidacy;
         _unconfirmed = null;
         _search.Begin(now);
         _bootstrap.Begin(now);
+        _reports.Begin(candidacy);
         EnterRound(Round + 1, now);
 
         // A server whose vote does not count accepts any candidate.
@@ -106,6 +111,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         _unreachable.Remove(sender);
         bool isListed = Electorate.IsVoter(sender) || Electorate.Committed.Find(sender) is not null;
         bool isNews = isListed && _bootstrap.Observe(sender, notification);
+        _reports.Observe(sender, notification, Electorate);
         if (TryAdopt(notification))
             return;
 
@@ -125,6 +131,12 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
             Count(sender, notification, now);
         else if (notification.State == PeerState.Looking && notification.Leader == Vote.NoCandidate)
             CatchUp(sender, notification, now);
+
+        if (FindWithheld() is { } withheld && ShouldAdopt(withheld, Current, now))
+        {
+            Propose(withheld, now);
+            EndIfQuorumAgrees(now);
+        }
 
         // Record the sender again, because its vote may have started a new round, which clears the recorded senders.
         _search.Observe(sender, Electorate);
@@ -402,13 +414,31 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// </summary>
     private bool ShouldAdopt(in Vote vote, in Vote present, long now)
     {
-        if (!Electorate.MayLead(vote.Leader) || !vote.IsBetterThan(present))
+        if (!Electorate.MayLead(vote.Leader) || !vote.IsBetterThan(present) || FindAwaited(vote).Length > 0)
             return false;
         if (vote.Zxid >= _agreed)
             return true;
 
         Refused = vote.Leader;
         return false;
+    }
+
+    private long[] FindAwaited(in Vote vote) => HasVote ? _reports.FindAwaited(vote, Electorate) : [];
+
+    /// <summary>Returns the best vote of this round if this member has no data and has not adopted that vote.</summary>
+    private Vote? FindWithheld()
+    {
+        if (!IsRunning || !_reports.AreNeeded)
+            return null;
+
+        Vote? best = null;
+        foreach ((_, CastVote cast) in _round.Votes)
+        {
+            if (cast.State == PeerState.Looking && Electorate.MayLead(cast.Vote.Leader) && cast.Vote.IsBetterThan(best ?? Current))
+                best = cast.Vote;
+        }
+
+        return best;
     }
 
     private void EnterRound(long round, long now)
@@ -467,11 +497,11 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private void End(in Vote vote)
     {
         Stop();
-        State = _isObserver ? PeerState.Observing
+        State = IsObserver ? PeerState.Observing
             : vote.Leader == options.MyId ? PeerState.Leading
             : PeerState.Following;
+        Outcome = new ElectionOutcome(State, vote) { Abstains = vote.Leader != Current.Leader && FindAwaited(vote).Length > 0 };
         Current = vote;
-        Outcome = new ElectionOutcome(State, vote);
     }
 
     /// <summary>Returns a notification's configuration if it is newer than the committed one and may be adopted.</summary>

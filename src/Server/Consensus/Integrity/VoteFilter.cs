@@ -94,7 +94,9 @@ internal sealed class VoteFilter(
             context.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
         }
 
-        if (waited >= BootstrapDelayBeforeWarning && election.Awaited is { } holder)
+        if (waited >= BootstrapDelayBeforeWarning && election.AwaitedHistories is [var first, ..] voters)
+            context.Report(PeerTraceKind.AwaitsHistories, first, PeerTrace.NameServers(voters));
+        else if (waited >= BootstrapDelayBeforeWarning && election.Awaited is { } holder)
             context.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
         if (waited >= BootstrapDelayBeforeWarning && join.IsWaiting)
             context.Report(PeerTraceKind.AwaitsRestoredMember, context.Options.Sid, "it has not heard the restored member");

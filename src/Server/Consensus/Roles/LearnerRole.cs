@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
 using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Consensus.Liveness;
 
@@ -273,10 +274,11 @@ internal abstract class LearnerRole : Role
         if (!wantsSnapshot)
             Peer.Guard.SnapshotWantedIn = 0;
         Peer.Epochs.PromisedTo = _leader;
+        Zxid last = Peer.Election.Outcome is { Abstains: true } ? Vote.Untrusted : wantsSnapshot ? Zxid.Zero : Peer.Guard.ReportedLast;
         var writer = new JuteWriter(Link!.Output);
         QuorumPacketWriter.WriteAckEpoch(
             ref writer,
-            wantsSnapshot ? Zxid.Zero : Peer.Guard.ReportedLast,
+            last,
             _promisedBefore ? EpochPromise.MadeBefore : new EpochPromise(Peer.Epochs.Current));
         Send(ref writer);
     }

@@ -198,6 +198,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             Record = IsRejected ? CommitRecord.None : _record,
             Rejected = IsRejected ? _record : null,
             MayBootstrap = MayBootstrap,
+            MayHaveLostData = _options.DoubtsEmpty && IsBlank && AcceptedLoss is null,
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
             MayDiscard = AcceptedLoss is not null || IsRejected,
             IsJoined = _isJoined,

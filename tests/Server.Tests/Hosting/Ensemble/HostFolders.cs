@@ -157,8 +157,10 @@ internal sealed class HostFolders : IAsyncDisposable
         },
         () => $"The members do not agree on the voters {string.Join(", ", voters)}.\n{this}");
 
+    public Task<bool> HasLeaderAsync(int id) => AskAsync(id, static peer => peer.Status.IsEstablished);
+
     public Task WaitForLeaderAsync() => Eventually.HoldsAsync(
-        async () => !(await Task.WhenAll(Running.Select(id => AskAsync(id, static peer => peer.Status.IsEstablished)))).Contains(false),
+        async () => !(await Task.WhenAll(Running.Select(HasLeaderAsync))).Contains(false),
         () => $"A member has no leader.\n{this}");
 
     public Task WaitForZnodeAsync(string path) => Eventually.HoldsAsync(

@@ -29,6 +29,7 @@ public sealed class CommittedDataTests
         await run.WriteAsync(run[1], "only");
         await StopAsync(run[1]);
 
+        new MemberFiles(run[2]).Initialize();
         await run.ServeAsync(run[1], run[2]);
         await run.WriteAsync(await run.ServeAsync(run.All), "new", 20);
 
@@ -61,6 +62,7 @@ public sealed class CommittedDataTests
         await StopAsync(keeper);
         await emptied.KillAsync();
         new MemberFiles(emptied).Erase();
+        new MemberFiles(emptied).Initialize();
 
         await run.WriteAsync(await run.ServeAsync(emptied, lagging), "new", 20);
 

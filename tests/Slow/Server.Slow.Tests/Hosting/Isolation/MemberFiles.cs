@@ -55,6 +55,9 @@ internal sealed class MemberFiles(MemberProcess member)
 
     public void Erase() => Directory.Delete(Options.SnapshotFiles, recursive: true);
 
+    /// <summary>Lets an empty member vote without waiting for the other voters, at its next start.</summary>
+    public void Initialize() => File.WriteAllBytes(Path.Combine(member.DataDirectory, "initialize"), []);
+
     /// <summary>Sets the epoch of an empty member, as if it had taken part in many elections.</summary>
     public void SetEpoch(int epoch)
     {

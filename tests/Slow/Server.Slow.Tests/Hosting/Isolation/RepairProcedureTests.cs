@@ -22,6 +22,7 @@ public sealed class RepairProcedureTests
         await StopAsync(rejected);
         await emptied.KillAsync();
         new MemberFiles(emptied).Erase();
+        new MemberFiles(emptied).Initialize();
         await run.WriteAsync(await run.ServeAsync(emptied, lagging), "new", 3);
         run.Forget("late");
         MemberFiles files = new(rejected);
@@ -65,6 +66,7 @@ public sealed class RepairProcedureTests
         await Task.WhenAll(run.All.Select(static member => member.KillAsync()));
         new MemberFiles(wrong).ChangeValue("/a100", inSnapshot);
         new MemberFiles(empty).Erase();
+        new MemberFiles(empty).Initialize();
         Dictionary<string, byte[]> history = new MemberFiles(wrong).History();
 
         wrong.Start();
@@ -108,6 +110,7 @@ public sealed class RepairProcedureTests
         Assert.False(Directory.Exists(new MemberFiles(right).Quarantine), right.ToString());
         new MemberFiles(wrong).Erase();
         new MemberFiles(empty).Erase();
+        new MemberFiles(wrong).Initialize();
         await run.ServeAsync(right, wrong);
         await run.ServeAsync(run.All);
         await run.HaveAllWritesAsync(run.All);
@@ -167,7 +170,6 @@ public sealed class RepairProcedureTests
         await run.AssertNotServingAsync(keeper, first);
         await StopAsync(keeper);
         new MemberFiles(keeper).AcceptDataLoss();
-        await run.ServeAsync(keeper, first);
         await run.ServeAsync(run.All);
         await run.HaveAllWritesAsync(run.All);
 
