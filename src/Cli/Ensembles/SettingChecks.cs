@@ -12,7 +12,7 @@ internal static class SettingChecks
     [
         new("forceSync", false, "With forceSync=no, a power failure loses acknowledged writes.", "Remove forceSync=no."),
         new("skipACL", true, "With skipACL=yes, every client has full access.", "Remove skipACL=yes."),
-        new("db.autocreate", true, "With db.autocreate=yes, a member that has lost its disk votes, which can lose acknowledged writes.",
+        new("db.autocreate", true, "With db.autocreate=yes, a majority that has lost its disks begins an empty ensemble.",
             "Set db.autocreate=no once the ensemble has started for the first time."),
         new("digest.enabled", false, "With digest.enabled=no, members do not notice that their trees differ.", "Remove digest.enabled=no."),
         new("autopurge", false, "With autopurge.purgeInterval=0, snapshots and logs fill the disk.",

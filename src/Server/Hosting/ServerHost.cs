@@ -45,7 +45,7 @@ internal sealed class ServerHost : IAsyncDisposable
         ExpectedData.Require(disk, storage, options);
         EnsembleResolver.Apply(options, disk, _log.Configuration);
         TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls.WithSuperUserOf(options.Security), _log, environment.Time) : null;
-        FormerVotersGuard guard = new(options, disk, environment, _log.Configuration, cancellationToken);
+        FormerVotersGuard guard = new(options, disk, environment, _log.Configuration);
         _member = Member.Open(options, disk, storage, guard, _log, environment with { StatusChanged = problems.OnStatusChanged + environment.StatusChanged });
         _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options, guard.AdmitStandalone);
 

@@ -15,7 +15,8 @@ internal static class DataSettings
         Setting.Switch("db.autocreate", o => o.CreateDatabase, (o, v) => o.CreateDatabase = v,
             "Whether to create an empty database if there is no data. With `no` and no data, a standalone server does not start, and an "
             + "[ensemble member](../server/ensembles.md) does not vote until it has synchronized with a leader. If only the log in `dataLogDir` is "
-            + "missing, neither starts. A file named `initialize` in `dataDir` or `dataLogDir` overrides this check and is deleted by the "
+            + "missing, neither starts. With `yes`, a member without data awaits the other voters' histories, and a standalone server that has "
+            + "run before needs its log. A file named `initialize` in `dataDir` or `dataLogDir` overrides these checks and is deleted by the "
             + "first successful start."),
         Setting.Switch("snapshot.trust.empty", o => o.TrustMissingSnapshot, (o, v) => o.TrustMissingSnapshot = v,
             "Whether a log without any snapshot is replayed on an empty tree. Use it once, for a directory from ZooKeeper 3.4. A log "
