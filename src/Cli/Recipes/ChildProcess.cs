@@ -5,8 +5,8 @@ using System.Runtime.InteropServices;
 namespace Coordination.Cli.Recipes;
 
 /// <summary>
-/// A command and the processes that it starts. They stay in the tool's process group, so that the terminal and job control work as they
-/// would without the tool.
+/// A command and the processes that it starts. On a terminal they stay in the tool's process group, so that job control works as it would
+/// without the tool. Otherwise Linux gives them their own group, which ends if the tool is killed.
 /// </summary>
 internal sealed class ChildProcess : IDisposable
 {
@@ -15,9 +15,14 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Limits the wait after SIGKILL, which cannot end another user's process or a process that is stuck in the kernel.</summary>
     private static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Process _process;
+    private readonly int _id;
+    private readonly Task<int> _exit;
+
+    // The command has either a group of its own or a Process object.
+    private readonly int? _group;
+    private readonly Process? _process;
     private readonly PosixSignalRegistration? _reaper;
-    private readonly KillOnClose? _killOnClose;
+    private readonly KillOnClose _killOnClose = new();
 
     /// <summary>
     /// Processes that earlier commands of the interactive shell left running, which must not be stopped with this command. Null unless the
@@ -32,31 +37,40 @@ internal sealed class ChildProcess : IDisposable
     private readonly HashSet<(int Id, string Started)> _known = [];
     private readonly Lock _gate = new();
 
-    private ChildProcess(ProcessStartInfo start, bool ownsProcess)
+    private ChildProcess(ProcessStartInfo start, Terminal terminal)
     {
-        if (ownsProcess && !OperatingSystem.IsWindows())
+        if (terminal.IsProcess && !OperatingSystem.IsWindows())
             Posix.RestoreBrokenPipeForChildren();
-        if (ownsProcess && Posix.TryAdoptOrphans())
+        if (terminal.IsProcess && Posix.TryAdoptOrphans())
             _unrelated = [.. ProcessTable.TreesOf(ProcessTable.Read(), IsChildOfTool).Select(static entry => (entry.Id, entry.Started))];
 
-        _killOnClose = KillOnClose.TryCreate();
         try
         {
-            _process = Process.Start(start)!;
+            using ProcessGroup? group = ProcessGroup.TryCreate(terminal);
+            if (group is null)
+            {
+                _process = Process.Start(start)!;
+                (_id, _exit) = (_process.Id, ExitOfAsync(_process));
+            }
+            else
+            {
+                _group = group.Id;
+                _killOnClose.Add(-group.Id);
+                (_id, _exit) = group.Start(start);
+            }
         }
         catch
         {
-            _killOnClose?.Dispose();
+            _killOnClose.Dispose();
             throw;
         }
 
-        int id = _process.Id;
-        _killOnClose?.Attach(id);
+        // A command such as timeout or setsid moves to a new group, which gets the command's ID.
+        _killOnClose.Add(_id);
+        _killOnClose.Add(-_id);
         if (_unrelated is not null && OperatingSystem.IsLinux())
-            _reaper = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapOrphans(commandId: id));
+            _reaper = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapOrphans(commandId: _id));
     }
-
-    public int ExitCode => _process.ExitCode;
 
     public static ChildProcess Start(ProcessStartInfo start, (string Name, string Value) variable, Terminal terminal)
     {
@@ -67,7 +81,7 @@ internal sealed class ChildProcess : IDisposable
         start.Environment[variable.Name] = variable.Value;
         try
         {
-            return new(start, terminal.IsProcess);
+            return new(start, terminal);
         }
         catch (Win32Exception e)
         {
@@ -79,13 +93,20 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    public Task WaitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
+    /// <summary>Returns the command's exit code once it has ended.</summary>
+    public Task<int> WaitAsync(CancellationToken cancellationToken) => _exit.WaitAsync(cancellationToken);
 
-    /// <summary>Sends a signal to the command's own process only, so that the command decides how to stop its children.</summary>
+    /// <summary>Leaves the background processes of a finished command running when the tool ends.</summary>
+    public void Detach() => _killOnClose.Disarm();
+
+    /// <summary>
+    /// Sends a signal to the command's own process, so that the command decides how to stop its children. SIGINT and SIGQUIT go to its
+    /// whole group, as from a terminal, because a shell does not act on them until the program that it waits for has ended.
+    /// </summary>
     public void Forward(int signal)
     {
-        if (FindRunning().Contains(_process.Id))
-            Posix.Send(_process.Id, signal);
+        if (FindRunning().Contains(_id))
+            Posix.Send(signal is Posix.Interrupt or Posix.Quit && _group is { } group && Posix.GroupOf(_id) == group ? -group : _id, signal);
     }
 
     /// <summary>Terminates the command and its descendants, and kills those that remain after the grace period.</summary>
@@ -94,7 +115,7 @@ internal sealed class ChildProcess : IDisposable
     {
         var elapsed = Stopwatch.StartNew();
         if (OperatingSystem.IsWindows())
-            return await KillOnWindowsAsync();
+            return await KillOnWindowsAsync(_process!);
 
         List<int> running = FindRunning();
         running.ForEach(static id => Posix.Send(id, Posix.Terminate));
@@ -110,14 +131,20 @@ internal sealed class ChildProcess : IDisposable
 
     public void Dispose()
     {
-        _killOnClose?.Dispose();
+        _killOnClose.Dispose();
         _reaper?.Dispose();
-        _process.Dispose();
+        _process?.Dispose();
+    }
+
+    private static async Task<int> ExitOfAsync(Process process)
+    {
+        await process.WaitForExitAsync(CancellationToken.None);
+        return process.ExitCode;
     }
 
     private static bool IsChildOfTool(ProcessEntry entry) => entry.Parent == Environment.ProcessId;
 
-    /// <summary>Reaps adopted orphans, which would otherwise stay zombies because the runtime reaps only the command itself.</summary>
+    /// <summary>Reaps adopted orphans, which would otherwise stay zombies because only the command itself is waited for.</summary>
     private static void ReapOrphans(int commandId)
     {
         foreach (ProcessEntry entry in ProcessTable.Read().Where(entry => entry.HasEnded && IsChildOfTool(entry) && entry.Id != commandId))
@@ -135,7 +162,7 @@ internal sealed class ChildProcess : IDisposable
         lock (_gate)
         {
             List<ProcessEntry> table = ProcessTable.Read();
-            int? command = _process.HasExited ? null : _process.Id;
+            int? command = _exit.IsCompleted ? null : _id;
             List<ProcessEntry> found = ProcessTable.TreesOf(table, entry => entry.Id == command
                 || _known.Contains((entry.Id, entry.Started))
                 || (IsChildOfTool(entry) && _unrelated?.Contains((entry.Id, entry.Started)) == false));
@@ -147,17 +174,17 @@ internal sealed class ChildProcess : IDisposable
     }
 
     /// <summary>Kills the processes immediately, because Windows has no equivalent of SIGTERM.</summary>
-    private async Task<List<int>> KillOnWindowsAsync()
+    private static async Task<List<int>> KillOnWindowsAsync(Process process)
     {
         try
         {
-            _process.Kill(entireProcessTree: true);
-            await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(KillTimeout, CancellationToken.None);
+            process.Kill(entireProcessTree: true);
+            await process.WaitForExitAsync(CancellationToken.None).WaitAsync(KillTimeout, CancellationToken.None);
             return [];
         }
         catch (Exception e) when (e is Win32Exception or AggregateException or TimeoutException)
         {
-            return [_process.Id];
+            return [process.Id];
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Makes Linux send SIGKILL to a process when this object is disposed or the tool ends, even if the tool is killed.</summary>
+/// <summary>Makes Linux send SIGKILL to processes when this object is disposed or the tool ends, even if the tool is killed.</summary>
 /// <remarks>
 /// The tool holds both ends of a pipe, and each end asks for a signal when the other one closes (see <c>F_SETSIG</c> in fcntl(2)). The kernel
 /// closes them when the tool's last thread ends. It remembers the process and not its ID, so it never signals a later process with that ID.
@@ -17,37 +17,30 @@ internal sealed class KillOnClose : IDisposable
     private const int SetSignal = 10;
 
     // Plain descriptors, because the finalizer of a SafeHandle could kill a healthy process.
-    private int[] _ends;
+    private readonly List<int> _ends = [];
 
-    private KillOnClose(int[] ends) => _ends = ends;
-
-    /// <summary>Returns null on other systems. Call it before the process starts, so that little remains to do while that runs unprotected.</summary>
-    public static KillOnClose? TryCreate()
+    /// <summary>Adds a process, or a process group if the ID is negative. It may have ended, so failure is not reported. Only Linux supports this.</summary>
+    public void Add(int id)
     {
         int[] ends = new int[2];
         if (!OperatingSystem.IsLinux() || Pipe(ends, CloseOnExec) != 0)
-            return null;
+            return;
 
+        _ends.AddRange(ends);
         foreach (int end in ends)
         {
-            if (Control(end, SetSignal, Posix.Kill) == 0)
+            if (Control(end, SetSignal, Posix.Kill) == 0 && Control(end, SetOwner, id) == 0)
                 _ = Control(end, SetFlags, SignalDriven);
         }
-
-        return new(ends);
     }
 
-    /// <summary>Names the process to kill. It may have ended, so failure is not reported.</summary>
-    public void Attach(int processId)
-    {
-        foreach (int end in _ends)
-            _ = Control(end, SetOwner, processId);
-    }
+    /// <summary>Lets all processes that were added live on.</summary>
+    public void Disarm() => _ends.ForEach(static end => _ = Control(end, SetFlags, 0));
 
     public void Dispose()
     {
-        foreach (int end in Interlocked.Exchange(ref _ends, []))
-            _ = Close(end);
+        _ends.ForEach(static end => _ = Close(end));
+        _ends.Clear();
     }
 
     [DllImport("libc", EntryPoint = "pipe2")]

@@ -52,6 +52,7 @@ internal sealed class LockCommand : CliCommand
     public override string Remarks => $"""
         The command gets the fencing token in {TokenVariable}. The tool exits with the command's exit code, with {ExitCodes.Timeout} if
         the wait timed out, or with {ExitCodes.LockLost} if the lock was lost. In that case it first stops the command and its child processes.
+        To share an application's lock, pass --app or its chroot. Where applications are registered, a lock outside them needs --path.
         """;
 
     public override bool HandlesSignals => true;
@@ -67,7 +68,7 @@ internal sealed class LockCommand : CliCommand
         {
             CoordinationClient client = await call.Connection.ConnectAsync(
                 options => options.SessionTimeout = call.Get(_sessionTimeout) ?? options.SessionTimeout, signals.Interrupted);
-            bool hasWarned = await target.CheckBasePathAsync(call, client, signals.Interrupted);
+            await target.CheckScopeAsync(call, client, signals.Interrupted);
             IDistributedLock mutex = client.CreateLock(target.Path, new() { Identity = call.Get(_identity), Naming = call.Get(_naming) });
             await using IDistributedLockHandle handle = await AcquireAsync(call, mutex, target, signals.Interrupted);
 
@@ -87,8 +88,6 @@ internal sealed class LockCommand : CliCommand
                 () => ChildProcess.Start(program, (TokenVariable, ContenderFormat.Token(handle.FencingToken)), call.Terminal));
             int exitCode = await SuperviseAsync(call, target, child, handle, signals, grace);
             await handle.DisposeAsync();
-            if (hasWarned)
-                await target.RemoveEmptyParentsAsync(client);
             return exitCode;
         }
         catch (OperationCanceledException) when (signals.Interrupted.IsCancellationRequested)
@@ -104,18 +103,20 @@ internal sealed class LockCommand : CliCommand
     private static async Task<int> SuperviseAsync(
         Invocation call, LockTarget target, ChildProcess child, IDistributedLockHandle handle, SignalRelay signals, TimeSpan grace)
     {
-        await child.WaitAsync(handle.HandleLostToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)child.WaitAsync(handle.HandleLostToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Stop the descendants too: a shell that is killed by a signal leaves its children running, still doing the protected work.
         bool isLost = handle.HandleLostToken.IsCancellationRequested;
-        if ((isLost || signals.Interrupted.IsCancellationRequested) && await child.StopAsync(grace) is [_, ..] survivors)
+        if (!isLost && !signals.Interrupted.IsCancellationRequested)
+            child.Detach();
+        else if (await child.StopAsync(grace) is [_, ..] survivors)
             call.Output.Warning($"Cannot stop these processes, which keep running without the lock: {string.Join(", ", survivors)}.");
         return isLost
             ? throw new CliException(
                 ExitCodes.LockLost,
                 $"Lost the lock {target} because the session ended or its znode was deleted. The command was stopped, "
                 + "so its work may be incomplete.")
-            : child.ExitCode;
+            : await child.WaitAsync(CancellationToken.None);
     }
 
     private (string Name, string[] Command) ReadArguments(Invocation call)

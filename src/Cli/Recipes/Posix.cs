@@ -12,6 +12,9 @@ internal static class Posix
     public const int Kill = 9;
     public const int Terminate = 15;
 
+    /// <summary>By shell convention, a process that a signal has ended has this exit code plus the signal's number.</summary>
+    public const int SignalExitBase = 128;
+
     private const int BrokenPipe = 13;
     private const int SetChildSubreaper = 36;
     private const int NoHang = 1;
@@ -19,7 +22,10 @@ internal static class Posix
     /// <summary>SIGUSR1 and SIGUSR2.</summary>
     public static int[] UserSignals => OperatingSystem.IsLinux() ? [10, 12] : [30, 31];
 
-    /// <summary>Sends a signal. The process may have ended, so failure is not reported.</summary>
+    /// <summary>The address of a C function that has no effect, or 0.</summary>
+    public static nint HarmlessFunction => NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out nint address) ? address : 0;
+
+    /// <summary>Sends a signal, to a process group if the ID is negative. The process may have ended, so failure is not reported.</summary>
     public static void Send(int processId, int signal) => _ = NativeKill(processId, signal);
 
     /// <summary>Removes an exited child process (a zombie) from the process table.</summary>
@@ -34,23 +40,32 @@ internal static class Posix
     /// </summary>
     public static void RestoreBrokenPipeForChildren()
     {
-        if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out nint harmless))
+        if (HarmlessFunction is not 0 and nint harmless)
             _ = NativeSignal(BrokenPipe, harmless);
     }
 
     /// <summary>Whether this process is in the terminal's foreground process group, so that its children also receive Ctrl+C.</summary>
-    public static bool IsInForeground()
+    public static bool IsInForeground() => ReadForegroundGroup() == GroupOf(Environment.ProcessId);
+
+    /// <summary>Whether this process has a controlling terminal, which a command can open even if its streams are redirected.</summary>
+    public static bool HasTerminal() => ReadForegroundGroup() is not null;
+
+    private static int? ReadForegroundGroup()
     {
         try
         {
             using SafeFileHandle terminal = File.OpenHandle("/dev/tty", share: FileShare.ReadWrite);
-            return ForegroundGroup(terminal) == OwnGroup();
+            return ForegroundGroup(terminal);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false;
+            return null;
         }
     }
+
+    /// <summary>Returns the ID of a process's group, or -1.</summary>
+    [DllImport("libc", EntryPoint = "getpgid")]
+    public static extern int GroupOf(int processId);
 
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int NativeKill(int processId, int signal);
@@ -66,7 +81,4 @@ internal static class Posix
 
     [DllImport("libc", EntryPoint = "tcgetpgrp")]
     private static extern int ForegroundGroup(SafeFileHandle terminal);
-
-    [DllImport("libc", EntryPoint = "getpgrp")]
-    private static extern int OwnGroup();
 }

@@ -8,8 +8,6 @@ namespace Coordination.Cli.Recipes;
 /// </summary>
 internal sealed class SignalRelay : IDisposable
 {
-    private const int SignalExitBase = 128;
-
     private readonly CancellationTokenSource _interrupted = new();
     private readonly List<IDisposable> _registrations = [];
     private readonly Lock _gate = new();
@@ -70,7 +68,7 @@ internal sealed class SignalRelay : IDisposable
             if (_isDisposed)
                 return;
 
-            ExitCode = SignalExitBase + signal;
+            ExitCode = Posix.SignalExitBase + signal;
             _ = _interrupted.CancelAsync();
 
             // Do not forward a Ctrl+C that the terminal has already sent to the command. Many programs skip their cleanup on a second one.

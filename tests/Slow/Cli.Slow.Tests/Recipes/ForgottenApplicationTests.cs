@@ -10,51 +10,14 @@ namespace Coordination.Cli.Slow.Tests.Recipes;
 /// <summary>Runs commands without <c>--app</c>. The command under the lock exits with 42.</summary>
 public sealed class ForgottenApplicationTests
 {
-    private const string Warning = "warning: /locks does not exist, so no application is using the lock 'migrations' at /locks/migrations.";
-
     [Fact]
-    public async Task A_lock_outside_the_registered_applications_still_runs_but_warns_until_its_base_path_is_created()
+    public async Task A_lock_outside_the_registered_applications_runs_only_with_its_path()
     {
         await using SecuredServer server = await StartAsync();
 
-        (await LockAsync(server.Tool, "migrations")).Expect(42, Warning).Expect(42, "pass --app with one of: billing, orders.");
-        (await LockAsync(server.Tool, "migrations")).Expect(42, Warning);
-        (await LockAsync(server.Tool, "/mutexes/migrations --path")).Expect(42, "pass --app with one of: billing, orders.");
-
-        await server.SucceedAsync("create /locks");
-        Assert.Empty((await LockAsync(server.Tool, "migrations")).Expect(42).Error);
-        await server.SucceedAsync("stat /locks");
-    }
-
-    [Fact]
-    public async Task A_run_that_warned_leaves_the_lock_to_a_waiter()
-    {
-        await using TestTool tool = await TestTool.StartAsync();
-        await tool.Client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/apps/orders"}""");
-        IDistributedLock migrations = tool.Client.CreateLockProvider().CreateLock("migrations");
-        string done = tool.Directory.Combine("done");
-        RunningCommand command = tool.Start("lock", "migrations", "--", "/bin/sh", "-c", """until [ -e "$0" ]; do sleep 0.05; done""", done);
-        await Eventually.HoldsAsync(async () => (await migrations.InspectAsync()).Holder is not null, static () => "The tool has no lock.");
-        await tool.Client.CreateAsync("/locks/kept");
-        ValueTask<IDistributedLockHandle> waiter = migrations.AcquireAsync(Hang.Limit);
-
-        await File.WriteAllTextAsync(done, "");
-
-        (await command.WaitAsync()).Expect(ExitCodes.Success, Warning);
-        await using IDistributedLockHandle held = await waiter;
-        Assert.Equal(held.FencingToken, (await migrations.InspectAsync()).Holder?.FencingToken);
-        Assert.NotNull(await tool.Client.ExistsAsync("/locks/kept"));
-    }
-
-    [Fact]
-    public async Task The_warning_advises_the_app_option_instead_of_the_chroot_of_a_registered_application()
-    {
-        await using SecuredServer server = await StartAsync();
-        await server.SucceedAsync("create /locks --app orders");
-
-        CommandResult result = (await LockAsync(server.Tool, "migrations")).Expect(42, Warning).Expect(42, "--app");
-
-        Assert.DoesNotContain("--server", result.Error, StringComparison.Ordinal);
+        (await LockAsync(server.Tool, "migrations")).Expect(ExitCodes.Usage, "pass --app with one of: billing, orders.");
+        await server.ExpectAsync("stat /locks", ExitCodes.NotFound);
+        Assert.Empty((await LockAsync(server.Tool, "/locks/migrations --path")).Expect(42).Error);
     }
 
     [Theory]
@@ -76,11 +39,11 @@ public sealed class ForgottenApplicationTests
         await using var client = TestClient.Create(apache.ConnectionString, clock: TimeProvider.System);
         await using var tool = new TestTool();
         tool.Variables["COORDINATION_SERVER"] = apache.ConnectionString;
-        Assert.Empty((await LockAsync(tool, "/first/migrations --path")).Expect(42).Error);
+        Assert.Empty((await LockAsync(tool, "migrations")).Expect(42).Error);
 
         await client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/apps/orders"}""");
         await client.CreateOrSetAsync("/apps/orders/leaders", "");
-        (await LockAsync(tool, "migrations")).Expect(42, Warning);
+        (await LockAsync(tool, "migrations")).Expect(ExitCodes.Usage, "pass --app with one of: orders.");
         (await tool.RunAsync("leaders", "/leaders", "--failing")).Expect(ExitCodes.Success, "so pass --app orders.");
         await client.CreateCounter("/invoice").SetAsync(41);
         (await tool.RunAsync("set", "/invoice", "20270001")).Expect(ExitCodes.Success, "held 41");
@@ -88,7 +51,7 @@ public sealed class ForgottenApplicationTests
         await client.CreateAsync("/closed", new byte[8], new() { Acl = [new(Permissions.Write, "world", "anyone")] });
         await tool.SucceedAsync("acl", "set", "/apps/:registry", "world:anyone:c");
         Assert.Empty((await tool.SucceedAsync("set", "/closed", "20270001")).Error);
-        Assert.Empty((await LockAsync(tool, "/second/migrations --path")).Expect(42).Error);
+        Assert.Empty((await LockAsync(tool, "migrations")).Expect(42).Error);
         Assert.Equal("No elections under /leaders.\nThe znode /leaders does not exist.\n", (await tool.SucceedAsync("leaders", "/leaders")).Error);
     }
 

@@ -46,7 +46,6 @@ public sealed class LockProcessTests : IAsyncLifetime
     [Fact]
     public async Task The_lock_command_gives_its_child_the_arguments_standard_IO_and_fencing_token_and_returns_the_childs_exit_code()
     {
-        await _client.CreateAsync("/locks");
         await using RunningProcess tool = Start(
             """echo "token $COORDINATION_FENCING_TOKEN"; read -r line; printf '[%s]' "$line" "$@"; yes | head -n 1; exit 42""",
             arguments: ["--json", "--", "a  b", "", "@file", "--help"]);
@@ -60,29 +59,73 @@ public sealed class LockProcessTests : IAsyncLifetime
         Assert.Null((await Job.InspectAsync()).Holder);
     }
 
-    [Fact]
-    public async Task The_lock_command_still_runs_but_suggests_a_chroot_if_the_lock_base_path_exists_only_under_that_chroot()
+    [Theory]
+    [InlineData("exit 42", 42)]
+    [InlineData("kill -KILL $$", 137)]
+    [InlineData("kill -TERM 0", 143)]
+    [InlineData("exec setsid sh -c 'exit 42'", 42)]
+    [InlineData("exec timeout 600 sh -c 'exit 42'", 42)]
+    public async Task An_unused_server_needs_no_option_and_the_tool_returns_how_the_command_ended(string script, int exitCode)
     {
-        await using IDistributedLockHandle held = await _client.CreateLock("/shop/locks/job").AcquireAsync();
-
-        await using RunningProcess tool = Start("exit 42");
+        await using RunningProcess tool = Start(script);
         await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
 
-        Assert.Equal(42, tool.ExitCode);
-        Assert.StartsWith(
-            "warning: /locks does not exist, so no application is using the lock 'job' at /locks/job.", tool.Error, StringComparison.Ordinal);
-        Assert.Contains("--server HOST:PORT/shop", tool.Error, StringComparison.Ordinal);
+        Assert.Equal((exitCode, ""), (tool.ExitCode, tool.Error));
+        Assert.Null((await Job.InspectAsync()).Holder);
     }
 
     [Fact]
-    public async Task The_lock_command_does_not_warn_about_a_forgotten_chroot_if_the_lock_base_path_exists_nowhere()
+    public async Task The_exit_code_is_known_even_if_the_caller_ignores_SIGCHLD()
     {
-        await _client.CreateAsync("/shop");
-
-        await using RunningProcess tool = Start("exit 42");
+        await using RunningProcess tool = Start("exit 42", launcher: ["setsid", "env", "--ignore-signal=CHLD"]);
         await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
 
         Assert.Equal((42, ""), (tool.ExitCode, tool.Error));
+    }
+
+    [Fact]
+    public async Task A_script_without_an_interpreter_line_is_reported_and_releases_the_lock()
+    {
+        LinuxOnly.Require();
+        string file = _directory.Combine("job.sh");
+        await File.WriteAllTextAsync(file, "exit 0\n");
+        await ProcessRunner.CheckAsync("chmod", ["+x", file], new(), Cancellation);
+
+        await using RunningProcess tool = RunningProcess.Start("setsid", [.. ToolLine(_server.ConnectionString), file], Options());
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
+
+        Assert.Equal(ProgramSearch.CannotRun, tool.ExitCode);
+        Assert.Contains("#!/bin/sh", tool.Error, StringComparison.Ordinal);
+        Assert.Null((await Job.InspectAsync()).Holder);
+    }
+
+    [Fact]
+    public async Task On_a_terminal_the_command_can_read_from_it()
+    {
+        LinuxOnly.Require();
+        string line = string.Join(' ', ToolLine(_server.ConnectionString).Select(static word => $"'{word}'"));
+        const string Command = """sh -c 'echo ready; read -r line </dev/tty; exit "$line"' </dev/null""";
+
+        await using RunningProcess terminal = RunningProcess.Start("script", ["-qec", $"{line} {Command}", "/dev/null"], Options());
+        await terminal.WaitForTextAsync("ready", Hang.Limit);
+        await terminal.WriteInputAsync("42\n");
+        await terminal.WaitForExitAsync().WaitAsync(Hang.Limit);
+
+        Assert.Equal(42, terminal.ExitCode);
+    }
+
+    [Fact]
+    public async Task An_interrupt_reaches_the_program_that_a_script_waits_for()
+    {
+        await using RunningProcess tool = Start(
+            """trap 'exit 7' INT; sh -c 'echo "ids $$"; exec sleep 600'; exit 1""", launcher: ["setsid", "env", "--default-signal=INT"]);
+        int[] ids = await IdsAsync(tool);
+
+        tool.Signal(PosixSignalNumber.Interrupt);
+        await tool.WaitForExitAsync().WaitAsync(Hang.Limit);
+
+        Assert.Equal(7, tool.ExitCode);
+        Assert.DoesNotContain(ids, IsRunning);
     }
 
     [Fact]
@@ -132,27 +175,36 @@ public sealed class LockProcessTests : IAsyncLifetime
         Assert.Equal(ExitCodes.LockLost, tool.ExitCode);
     }
 
-    [Fact]
+    /// <summary>The tool leads its session under systemd, and is a child of a shell under cron. <c>timeout</c> starts its own process group.</summary>
+    [Theory]
     [Trait("Category", "Gate")]
-    public async Task A_command_that_ignores_signals_ends_with_a_killed_tool_while_the_lock_is_still_held()
+    [InlineData("exec", "")]
+    [InlineData("", "")]
+    [InlineData("exec", "timeout 600")]
+    public async Task A_command_and_its_children_end_with_a_killed_tool_while_the_lock_is_still_held(string exec, string wrapper)
     {
-        await using RunningProcess tool = Start("""trap '' TERM HUP IO; trap 'echo "ids $$"; exec sleep 600' USR1; echo ready; while :; do sleep 0.05; done""");
-        await tool.WaitForTextAsync("ready", Hang.Limit);
+        const string Work = """trap "" TERM HUP IO; sleep 600 & echo "ids $$ $! $1 $BYSTANDER"; wait""";
+        await using RunningProcess caller = Start(
+            $"""trap 'exec {wrapper} sh -c "$1" sh $PPID' USR1; echo "tool $PPID"; while :; do sleep 0.05; done""",
+            arguments: [Work],
+            launcher: ["setsid", "sh", "-c", $"""sleep 600 >/dev/null 2>&1 & export BYSTANDER=$!; {exec} "$@"; exit""", "sh"]);
+        string started = await caller.WaitForLineAsync(static line => line.StartsWith("tool ", StringComparison.Ordinal), Hang.Limit);
 
         // The tool forwards a signal only after it has finished starting the command.
-        Posix.Send(tool.Id, Posix.UserSignals[0]);
-        int command = (await IdsAsync(tool))[0];
+        Posix.Send(int.Parse(started[5..], CultureInfo.InvariantCulture), Posix.UserSignals[0]);
+        int[] ids = await IdsAsync(caller);
         try
         {
-            tool.Signal(PosixSignalNumber.Kill);
+            Posix.Send(ids[2], Posix.Kill);
 
-            await Eventually.HoldsAsync(() => !IsRunning(command), static () => "the command has outlived the tool");
+            await Eventually.HoldsAsync(() => !ids[..3].Any(IsRunning), static () => "a process has outlived the tool");
             Assert.NotNull((await Job.InspectAsync()).Holder);
+            Assert.True(IsRunning(ids[3]));
         }
-        catch when (IsRunning(command))
+        finally
         {
-            Posix.Send(command, Posix.Kill);
-            throw;
+            foreach (int id in ids.Where(IsRunning))
+                Posix.Send(id, Posix.Kill);
         }
     }
 
@@ -160,7 +212,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     public async Task A_command_outlives_the_tools_threads_and_its_background_process_outlives_the_tool()
     {
         await using RunningProcess tool = Start(
-            """setsid sleep 600 >/dev/null 2>&1 & echo "ids $$ $!"; read -r line; ls /proc/$$/fd; exit 42""", retiresThreads: true);
+            """sleep 600 >/dev/null 2>&1 & echo "ids $$ $!"; read -r line; ls /proc/$$/fd; exit 42""", retiresThreads: true);
         int[] ids = await IdsAsync(tool);
         try
         {
@@ -202,16 +254,20 @@ public sealed class LockProcessTests : IAsyncLifetime
         return ids;
     }
 
-    private RunningProcess Start(string script, string? server = null, string[]? arguments = null, bool retiresThreads = false)
+    private static string[] ToolLine(string server) => [ToolProgram.Executable, "lock", "job", "--server", server, "--connect-timeout", "60s", "--"];
+
+    /// <summary>Starts the tool through <c>setsid</c>, so that it has no terminal even if the tests have one.</summary>
+    private RunningProcess Start(
+        string script, string? server = null, string[]? arguments = null, bool retiresThreads = false, string[]? launcher = null)
     {
         LinuxOnly.Require();
-        Dictionary<string, string?> variables = new() { ["HOME"] = _directory.Path, ["DOTNET_ThreadPool_ThreadTimeoutMs"] = retiresThreads ? "10" : null };
-        return RunningProcess.Start(
-            ToolProgram.Executable,
-            [
-                "lock", "job", "--server", server ?? _server.ConnectionString, "--connect-timeout", "60s",
-                "--", "sh", "-c", script, "sh", .. arguments ?? [],
-            ],
-            new() { WorkingDirectory = _directory.Path, Environment = variables });
+        string[] line = [.. launcher ?? ["setsid"], .. ToolLine(server ?? _server.ConnectionString), "sh", "-c", script, "sh", .. arguments ?? []];
+        return RunningProcess.Start(line[0], line[1..], Options(retiresThreads));
     }
+
+    private ProcessOptions Options(bool retiresThreads = false) => new()
+    {
+        WorkingDirectory = _directory.Path,
+        Environment = new Dictionary<string, string?> { ["HOME"] = _directory.Path, ["DOTNET_ThreadPool_ThreadTimeoutMs"] = retiresThreads ? "10" : null },
+    };
 }

@@ -1,0 +1,76 @@
+using Coordination.Client;
+using Coordination.Recipes;
+
+namespace Coordination.Cli.Tests.Recipes;
+
+/// <summary>The test holds the lock that the tool would take, so a timeout shows that the tool has tried it, and no command ever starts.</summary>
+public sealed class LockScopeTests : IAsyncLifetime
+{
+    private const string Outside = "--path /locks/migrations";
+
+    private TestTool _tool = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _tool = await TestTool.StartAsync();
+        await _tool.Client.CreateLock("/locks/migrations").AcquireAsync();
+    }
+
+    public ValueTask DisposeAsync() => _tool.DisposeAsync();
+
+    [Theory]
+    [InlineData("""{"root":"/apps/orders"}""")]
+    [InlineData("damaged")]
+    public async Task A_lock_name_needs_an_application_where_one_is_registered(string record)
+    {
+        await _tool.Client.CreateOrSetAsync("/apps/:registry/orders", record);
+
+        (await LockAsync("migrations")).Expect(ExitCodes.Usage, "--app with one of: orders.").Expect(ExitCodes.Usage, Outside);
+        await ExpectQuietAttemptAsync(Outside);
+    }
+
+    [Fact]
+    public async Task The_advice_for_a_registered_application_is_its_name_and_not_its_chroot()
+    {
+        await _tool.Client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/apps/orders"}""");
+        await _tool.Client.CreateLock("/apps/orders/locks/migrations").AcquireAsync();
+
+        Assert.DoesNotContain("--server", (await LockAsync("migrations")).Expect(ExitCodes.Usage, "--app").Error, StringComparison.Ordinal);
+        await ExpectQuietAttemptAsync("migrations --app orders");
+        await ExpectQuietAttemptAsync("--path /apps/orders/locks/migrations");
+        (await LockAsync(Outside)).Expect(ExitCodes.Timeout, "warning: The application 'orders' has its own /locks/migrations");
+    }
+
+    [Theory]
+    [InlineData("/shop")]
+    [InlineData("/production/shop")]
+    public async Task A_lock_name_needs_a_chroot_if_the_lock_exists_under_one(string chroot)
+    {
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(number => _tool.Client.CreateOrSetAsync($"/accounts/{number}", "").AsTask()));
+        await _tool.Client.CreateLock($"{chroot}/locks/migrations").AcquireAsync();
+
+        (await LockAsync("migrations")).Expect(ExitCodes.Usage, $"--server HOST:PORT{chroot}'").Expect(ExitCodes.Usage, Outside);
+        await ExpectQuietAttemptAsync($"migrations --server {_tool.Server.ConnectionString}{chroot}");
+        (await LockAsync(Outside)).Expect(ExitCodes.Timeout, $"warning: {chroot}/locks/migrations exists");
+    }
+
+    [Theory]
+    [InlineData("/shop/locks/report")]
+    [InlineData("/locks/locks/migrations")]
+    [InlineData("/locks/shop/locks/migrations")]
+    public async Task Other_locks_do_not_make_a_lock_name_ambiguous(string other)
+    {
+        await _tool.Client.CreateLock(other).AcquireAsync();
+
+        await ExpectQuietAttemptAsync("migrations");
+    }
+
+    [Fact]
+    public async Task A_listed_path_is_refused_as_a_name() => (await LockAsync("/locks/migrations")).Expect(ExitCodes.Usage, "add --path");
+
+    private async Task ExpectQuietAttemptAsync(string arguments) =>
+        Assert.DoesNotContain("warning", (await LockAsync(arguments)).Expect(ExitCodes.Timeout).Error, StringComparison.Ordinal);
+
+    private Task<CommandResult> LockAsync(string arguments) =>
+        _tool.RunAsync(["lock", .. arguments.Split(' '), "--timeout", "0", "--", Environment.ProcessPath!]);
+}
