@@ -18,9 +18,9 @@ public static class CoordinationDataProtectionExtensions
     /// restart does not sign users out.
     /// </summary>
     /// <remarks>
-    /// By default, only the ACL of the znodes protects the keys. <c>coordination app add</c> closes the application's root to other
-    /// applications. Without it, configure the client with credentials and <see cref="DefaultAccess.Creator"/>. To encrypt the keys, use
-    /// one of the <c>ProtectKeysWith...</c> methods.
+    /// Any client that can read the keys can forge cookies. If the client has credentials, the start fails unless something decides who
+    /// reads them: a settings directory from <c>coordination app add</c>, <see cref="DefaultAccess.Creator"/>, <c>ConfigureAccess</c>, one of
+    /// the <c>ProtectKeysWith...</c> methods, or the ACL of the stored keys.
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="path">The path of the znode under which the keys are stored.</param>
@@ -34,12 +34,12 @@ public static class CoordinationDataProtectionExtensions
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IServiceProvider>((options, services) =>
         {
             ApplicationName.WarnIfMissing(services, LoggerOf(services));
-            options.XmlRepository = new ZnodeXmlRepository(
-                key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key),
-                keys,
-                services.GetCoordinationRecipeClock(),
-                LoggerOf(services));
+            ICoordinationClient client =
+                key is null ? services.GetRequiredService<ICoordinationClient>() : services.GetRequiredKeyedService<ICoordinationClient>(key);
+            var access = new KeyAccessGuard(client, keys, () => KeyAccessSettings.FindUndecided(services, key, keys, options));
+            options.XmlRepository = new ZnodeXmlRepository(client, keys, access, services.GetCoordinationRecipeClock(), LoggerOf(services));
         });
+        builder.Services.AddHostedService<KeyAccessAtStart>();
         if (BuildTool.Current is not null)
             builder.Services.AddDataProtection().DisableAutomaticKeyGeneration();
         ReloadForUnknownKeys(builder.Services);
@@ -52,7 +52,7 @@ public static class CoordinationDataProtectionExtensions
     /// </summary>
     /// <remarks>
     /// Unlike <c>SetApplicationName</c>, this method keeps the cookies valid that an instance in the same folder issued without a name.
-    /// By default, only the ACL of the znodes protects the keys.
+    /// If the client has credentials, the start fails while every client can read the keys.
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="applicationName">The name that all instances share. Changing it invalidates their cookies and tokens.</param>

@@ -12,11 +12,12 @@ namespace Coordination.DataProtection;
 /// interface is synchronous and every thread-pool thread may be blocked waiting for the keys.
 /// </summary>
 /// <param name="path">The parent of the znodes.</param>
-internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, TimeProvider time, ILogger logger)
+internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, KeyAccessGuard access, TimeProvider time, ILogger logger)
     : IDeletableXmlRepository
 {
-    private static readonly CreateOptions Parents = new() { CreateParents = true };
     private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(5);
+
+    public KeyAccessGuard Access => access;
 
     /// <summary>Whether a request can be sent without waiting for a connection.</summary>
     public bool IsConnected => string.IsNullOrEmpty(client.ConnectionProblem);
@@ -71,6 +72,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
 
     private async Task<StoredElement[]> ReadAsync()
     {
+        await access.CheckAsync();
         try
         {
             // Sync first. Otherwise this instance could miss a key that another instance has just created, and create a second key.
@@ -117,13 +119,14 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
     /// <summary>Stores an XML element in a znode. If a different element already has the name, appends -2, -3 and so on.</summary>
     private async Task<bool> WriteAsync(string name, byte[] data, Guid? keyId)
     {
+        var options = new CreateOptions { CreateParents = true, Acl = await access.ChooseAclAsync() };
         int number = 1;
         while (true)
         {
             ZnodePath key = path / (number == 1 ? name : Invariant($"{name}-{number}"));
             try
             {
-                await client.CreateAsync(key, data, Parents);
+                await client.CreateAsync(key, data, options);
                 return true;
             }
             catch (OutcomeUnknownException)

@@ -42,9 +42,12 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
             RemoveSecurity(options, _server.IsTemporary);
     }
 
+    /// <summary>Whether a client's final options have lost their production security settings to the embedded server.</summary>
+    public bool RemovesSecurity(CoordinationOptions options) => options.ConnectionString.Length == 0 && _server is { Authenticates: false };
+
     /// <summary>Returns the callbacks to use with a client's final options.</summary>
     public CoordinationHooks Apply(CoordinationHooks hooks, CoordinationOptions options) =>
-        options.ConnectionString.Length == 0 && _server is { Authenticates: false }
+        RemovesSecurity(options)
             ? hooks with { ConfigureTls = null, ChooseAccess = path => Usable(hooks.ChooseAccess?.Invoke(path)) }
             : hooks;
 

@@ -104,6 +104,8 @@ public sealed class ProductionTests : IAsyncDisposable
         Assert.True(File.Exists(released), "Run eng/build-release.sh 0.2.0 Cli.");
         await _production.FollowAsync("Start the ensemble");
         await _production.SucceedAsync("config", "set", "Prices:Vat", "7");
+        await _production.SucceedAsync("create", "-p", "/data-protection/keys");
+        await _production.SucceedAsync("acl", "set", "/data-protection/keys", "x509:CN=app:cdrwa", "auth::cdrwa");
         await _production.PublishAsync("shop");
         File.Copy(_production.Directory.Combine("ensemble/app/appsettings.json"), _production.Directory.Combine("shop/appsettings.Production.json"));
         ProductionApplication shop = await _production.StartApplicationAsync("shop");
