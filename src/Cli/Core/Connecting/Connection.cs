@@ -12,6 +12,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     private static readonly TimeSpan MinimumAttempt = TimeSpan.FromSeconds(1.5);
 
     private int _attempts;
+    private bool _hasCheckedChroot;
     private ConnectionContext? _settings;
     private ConnectionContext? _withSecrets;
     private CoordinationClient? _client;
@@ -66,6 +67,14 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
     /// <summary>Returns the connected client, which this object owns. <paramref name="configure"/> applies to the first call only.</summary>
     public async Task<CoordinationClient> ConnectAsync(Action<CoordinationOptions>? configure, CancellationToken cancellationToken)
+    {
+        CoordinationClient client = await OpenAsync(configure, cancellationToken);
+        if (!Interlocked.Exchange(ref _hasCheckedChroot, true))
+            await MissingChroot.WarnAsync(client, output, cancellationToken);
+        return client;
+    }
+
+    private async Task<CoordinationClient> OpenAsync(Action<CoordinationOptions>? configure, CancellationToken cancellationToken)
     {
         if (_client is null)
         {
