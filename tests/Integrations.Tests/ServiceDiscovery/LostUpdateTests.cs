@@ -105,7 +105,9 @@ public sealed class LostUpdateTests
             {
                 token.RegisterChangeCallback(_ => InstancesChanged.SetResult(), null);
                 Reached.SetResult();
+#pragma warning disable VSTHRD002 // The framework subscribes synchronously, so the pause must block.
                 Released.Task.Wait(Cancellation);
+#pragma warning restore VSTHRD002
                 return token.RegisterChangeCallback(callback, state);
             }),
             _ => token,
