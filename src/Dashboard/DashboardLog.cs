@@ -13,6 +13,7 @@ internal static partial class DashboardLog
     [LoggerMessage(5001, LogLevel.Error, "The dashboard failed to read data for a page.")]
     public static partial void ReadFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(5003, LogLevel.Warning, AccessGuard.Closed)]
+    [LoggerMessage(5003, LogLevel.Warning,
+        "The dashboard is closed. Outside the Development environment, set its ReadPolicy, LoginToken or TrustLoopback option.")]
     public static partial void DashboardClosed(this ILogger logger);
 }

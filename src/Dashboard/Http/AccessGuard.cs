@@ -12,8 +12,6 @@ namespace Coordination.Dashboard;
 /// </remarks>
 internal sealed class AccessGuard(CoordinationDashboardOptions options, bool isDevelopment)
 {
-    public const string Closed = "The dashboard is closed. Outside the Development environment, set its ReadPolicy, LoginToken or TrustLoopback option.";
-
     private const string WriteHeader = "X-Coordination-Dashboard";
 
     private readonly RequestOrigin _origin = new(options.AllowedHosts);
@@ -30,7 +28,7 @@ internal sealed class AccessGuard(CoordinationDashboardOptions options, bool isD
     public async Task<bool> AdmitAsync(HttpContext context, bool isFile)
     {
         if (IsClosed)
-            throw Forbidden(Closed);
+            throw Forbidden("The dashboard is closed. Outside the Development environment, set its ReadPolicy, LoginToken or TrustLoopback option.");
         if (options is { ReadPolicy: null, LoginToken: null } && !RequestOrigin.IsLocal(context))
             throw Forbidden("The dashboard answers only direct requests from its own machine. To allow others, set its ReadPolicy or LoginToken option.");
         if (!_origin.HasExpectedHost(context))

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Coordination.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -27,7 +28,7 @@ internal sealed class DashboardEndpoints
     {
         _guard = new(options, services.GetService<IHostEnvironment>()?.IsDevelopment() == true);
         if (_guard.IsClosed)
-            services.GetRequiredService<ILoggerFactory>().CreateLogger(DashboardLog.Category).DashboardClosed();
+            new OneLineLogger(services.GetRequiredService<ILoggerFactory>().CreateLogger(DashboardLog.Category)).DashboardClosed();
         _backend = new(() => new(services, options), LazyThreadSafetyMode.PublicationOnly);
     }
 

@@ -46,7 +46,7 @@ public sealed class ForgottenApplicationTests
         (await LockAsync(tool, "migrations")).Expect(ExitCodes.Usage, "pass --app with one of: orders.");
         (await tool.RunAsync("leaders", "/leaders", "--failing")).Expect(ExitCodes.Success, "so pass --app orders.");
         await client.CreateCounter("/invoice").SetAsync(41);
-        (await tool.RunAsync("set", "/invoice", "20270001")).Expect(ExitCodes.Success, "held 41");
+        (await tool.RunAsync("set", "/invoice", "20270001")).Expect(ExitCodes.Conflict, "--int64");
 
         await client.CreateAsync("/closed", new byte[8], new() { Acl = [new(Permissions.Write, "world", "anyone")] });
         await tool.SucceedAsync("acl", "set", "/apps/:registry", "world:anyone:c");
