@@ -9,6 +9,9 @@ internal class SnapshotProvider : ConfigurationProvider
 
     public ConfigurationValues Values { get => _values; set => _values = value; }
 
+    /// <summary>Is higher for a later source, because a configuration builds its providers in order.</summary>
+    public long Position { get; } = ValueHistory.NextSequence();
+
     public DirectReads DirectReads { get; } = new();
 
     public override bool TryGet(string key, out string? value)
@@ -57,6 +60,10 @@ internal sealed class SnapshotScope : IDisposable
 
     public static ConfigurationValues ValuesOf(SnapshotProvider provider) =>
         Current?.Pinned is { } pinned ? pinned[provider] = pinned.Of(provider) : provider.Values;
+
+    /// <summary>Of the providers that the thread has read, returns the values of the last one that has a key or a section.</summary>
+    public static ConfigurationValues? LastWith(string path) =>
+        Current?.Pinned.OrderBy(static pair => pair.Key.Position).LastOrDefault(pair => pair.Value.Has(path)).Value;
 
     public void Dispose() => Current = _outer;
 }

@@ -141,28 +141,22 @@ public sealed class ConfigEffectTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Turning_off_a_flag_warns_while_an_earlier_source_gives_it_a_filter()
+    public async Task A_stored_false_turns_off_a_flag_to_which_an_earlier_source_gives_a_filter()
     {
         const string Filter = """{"EnabledFor":[{"Name":"Percentage","Parameters":{"Value":100}}]}""";
         await SucceedAsync(
-            $"set FeatureManagement:Beta {Filter} --section", "set FeatureManagement:Plain true", "set FeatureManagement:Later false",
+            $"set FeatureManagement:Beta {Filter} --section", "set FeatureManagement:Later false",
             $"set FeatureManagement:Later {Filter} --section --root /runtime");
         using IHost host = Build(static builder => AddRuntime(builder).Services.AddFeatureManagement());
         IFeatureManager flags = host.Services.GetRequiredService<IFeatureManager>();
-        await ExpectNoWarningAsync("set FeatureManagement:Plain false --root /runtime");
-        await ExpectNoWarningAsync("set FeatureManagement:Beta true --root /runtime");
-        await ExpectNoWarningAsync("set Other 1");
-
-        CommandResult result = await RunAsync($"set FeatureManagement:Beta False --root /runtime {Wait}");
-
-        result.Expect(ExitCodes.Success, "'FeatureManagement:Beta' does not turn the flag off").Expect(ExitCodes.Success, "for /config.");
         Assert.True(await flags.IsEnabledAsync("Beta"));
-        await ExpectNoWarningAsync("set FeatureManagement:Beta false --replace-shape --yes");
-        await ExpectNoWarningAsync("set Other 2 --root /runtime");
-        Assert.False(await flags.IsEnabledAsync("Beta"));
 
-        async Task ExpectNoWarningAsync(string command) =>
-            Assert.DoesNotContain("flag off", (await RunAsync($"{command} {Wait}")).Expect(ExitCodes.Success).Error, StringComparison.Ordinal);
+        await SucceedAsync($"set FeatureManagement:Beta False --root /runtime {Wait}");
+
+        Assert.False(await flags.IsEnabledAsync("Beta"));
+        Assert.True(await flags.IsEnabledAsync("Later"));
+        await SucceedAsync($"rm FeatureManagement:Beta --root /runtime {Wait}");
+        Assert.True(await flags.IsEnabledAsync("Beta"));
     }
 
     /// <summary>A step that starts with a slash is another client's write, or without a value its deletion.</summary>

@@ -111,10 +111,12 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     [InlineData("set Shop:Admins a --replace-shape --yes")]
     [InlineData("set Shop:Admins [\"a\"] --replace-shape --yes")]
     [InlineData("set Shop:Limits {\"Max\":2}")]
-    public async Task A_single_value_for_a_list_or_section_is_undone_although_a_local_source_has_its_children(string change)
+    [InlineData("set Shop:Pool [5] --section")]
+    [InlineData("set Shop:Pool:Size 5")]
+    public async Task A_value_of_the_wrong_shape_is_undone_although_a_local_source_has_the_right_one(string change)
     {
         await RunAsync("set Shop:Admins [\"a\",\"b\"] --section");
-        Start(local: ["Shop:Admins:0=x", "Shop:Admins:1=y", "Shop:Admins:2=z", "Shop:Limits:Max=1"]);
+        Start(local: ["Shop:Admins:0=x", "Shop:Admins:1=y", "Shop:Admins:2=z", "Shop:Limits:Max=1", "Shop:Pool=1"]);
         string before = await ValuesAsync();
 
         (await RunSettledAsync(change)).Expect(ExitCodes.CheckFailed, Undone);
@@ -137,6 +139,20 @@ public sealed class InvalidChangeTests : IAsyncLifetime
 
         Assert.Equal(["a", "b"], Current.Admins);
         Assert.Equal(1, Current.Limits["Max"]);
+    }
+
+    [Fact]
+    public async Task Of_two_roots_the_later_one_decides_the_shape_of_a_key()
+    {
+        await RunAsync("set Shop:Admins old");
+        await RunAsync("set Shop:Pool:Size 5");
+        await RunAsync("set Shop:Sizes [1] --section");
+        await RunAsync("set Shop:Admins [\"a\"] --section --root /runtime");
+        await RunAsync("set Shop:Pool 7 --root /runtime");
+        Start(AddMissingRoot);
+        Assert.Equal(("a", 7), (Assert.Single(Current.Admins), Current.Pool));
+
+        (await RunAsync($"set Shop:Sizes 2 --root /runtime {Wait}")).Expect(ExitCodes.CheckFailed, Undone);
     }
 
     [Theory]

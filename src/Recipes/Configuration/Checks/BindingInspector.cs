@@ -60,7 +60,11 @@ internal sealed class BindingInspector(bool isStrict)
         bound = BindableType.IsUninitialized(bound) && !BindableType.IsScalar(declared) ? null : bound;
         (string key, string? text) = section is IConfigurationSection named ? (named.Path, named.Value) : ("", null);
         Type type = Nullable.GetUnderlyingType(declared) ?? declared;
-        IConfigurationSection[] children = BindableType.IsScalar(type) && text is not null ? [] : [.. section.GetChildren()];
+
+        // If the stored key has the wrong shape, the value or the children of another source would silently take its place.
+        ConfigurationValues? stored = SnapshotScope.LastWith(key);
+        bool hasText = text is not null && stored?.Keys.ContainsKey(key) != false;
+        IConfigurationSection[] children = BindableType.IsScalar(type) && hasText ? [] : [.. section.GetChildren()];
         if (BindableType.IsScalar(type) && children.Length == 0)
             return VisitValue((IConfigurationSection)section, declared, bound, isReadOnly);
         if (BindableType.IsSingleValue(type))
@@ -69,10 +73,7 @@ internal sealed class BindingInspector(bool isStrict)
         if (!string.IsNullOrEmpty(text))
         {
             bool mayBeDecoded = !isRoot && children.Length == 0 && _collectionDepth == 0 && bound is not (null or ICollection { Count: 0 });
-
-            // Children from another source would silently take the place of a stored value.
-            bool isAlone = children.Length == 0
-                || SnapshotScope.Current?.Pinned.Values.Any(stored => stored.Keys.GetValueOrDefault(key) == text && !stored.ChildrenOf(key).Any()) == true;
+            bool isAlone = children.Length == 0 || (stored?.Keys.GetValueOrDefault(key) == text && !stored.ChildrenOf(key).Any());
             Add(new(key, mayBeDecoded ? null : "must be a section, so its single value is ignored. Store one key for each element or property.",
                 isAlone ? $"{key} is a single value, but must be a section." : null));
         }

@@ -5,8 +5,8 @@ namespace Coordination.Recipes;
 /// <summary>Finds the stored values that another configuration source overrides or extends.</summary>
 internal static class SourceConflicts
 {
-    public static IEnumerable<ConfigurationWarning> Find(IConfigurationProvider own, ConfigurationValues stored, IConfiguration configuration) =>
-        Overridden(stored, configuration).Concat(ExtendedLists(stored, configuration)).Concat(FilteredFlags(own, stored, configuration));
+    public static IEnumerable<ConfigurationWarning> Find(ConfigurationValues stored, IConfiguration configuration) =>
+        Overridden(stored, configuration).Concat(ExtendedLists(stored, configuration));
 
     private static IEnumerable<ConfigurationWarning> Overridden(ConfigurationValues stored, IConfiguration configuration) =>
         from pair in stored.Keys
@@ -30,24 +30,6 @@ internal static class SourceConflicts
             list,
             $"The list '{list}' also has '{list}:{foreign}' from another source, because .NET merges lists by position. "
             + (stored.Lists.Contains(list) ? "Remove it there." : "Store the whole list with 'config set --section' or 'config import'."));
-
-    /// <summary>Microsoft.FeatureManagement ignores <c>false</c> if a flag has a filter. A filter from a later source is meant to win.</summary>
-    private static IEnumerable<ConfigurationWarning> FilteredFlags(IConfigurationProvider own, ConfigurationValues stored, IConfiguration configuration)
-    {
-        IConfigurationProvider[] providers = [.. (configuration as IConfigurationRoot)?.Providers ?? []];
-        int position = Array.IndexOf(providers, own);
-        return
-            from pair in stored.Keys
-            where position > 0 && bool.TryParse(pair.Value, out bool isOn) && !isOn
-            from filter in configuration.GetSection($"{pair.Key}:EnabledFor").GetChildren()
-            where !string.IsNullOrEmpty(filter["Name"])
-            let source = Array.FindLastIndex(providers, provider => provider.TryGet($"{filter.Path}:Name", out _))
-            where source >= 0 && source < position
-            select new ConfigurationWarning(
-                pair.Key,
-                $"'{pair.Key}' does not turn the flag off, because an earlier source gives it a filter in EnabledFor: {NameOf(providers[source])}. "
-                + "Remove the filter from that source.");
-    }
 
     /// <summary>Returns the lists whose first element contains a key, and the key itself if it can be an empty list.</summary>
     private static IEnumerable<string> ListsOf(string key, string? value) => KeyReads.AncestorsOf(key).Prepend(key)

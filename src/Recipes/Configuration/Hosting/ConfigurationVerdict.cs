@@ -68,7 +68,7 @@ internal sealed class ConfigurationVerdict(OptionsGuards guards)
         [
             .. ofSetup.Distinct(),
             .. provider.Registration.EarlyReads?.Warnings(provider) ?? [],
-            .. SourceConflicts.Find(provider, stored, guards.Configuration!).Concat(ofBinding)
+            .. SourceConflicts.Find(stored, guards.Configuration!).Concat(ofBinding)
                 .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
                 .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase),
         ];
