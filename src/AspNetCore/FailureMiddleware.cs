@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.OutputCaching;
 
 namespace Coordination.AspNetCore;
 
@@ -18,7 +19,7 @@ internal sealed class FailureMiddleware : IStartupFilter
 
     private static async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        using var handles = LostHandleScope.Enter(static features => IsStreaming((IFeatureCollection)features), context.Features);
+        using var handles = LostHandleScope.Enter(static features => IsCutShort((IFeatureCollection)features), context.Features);
         using var label = WorkLabel.Enter(static features => RequestWork.LabelOf((IFeatureCollection)features), context.Features);
         try
         {
@@ -38,11 +39,32 @@ internal sealed class FailureMiddleware : IStartupFilter
         }
         else if (handles.IsResponseCutShort && ReportsSuccess(context))
         {
-            if (FailureResponse.For(context, new LockLostException("The request lost its lock while it produced its response.")) is { } response)
-                await response.WriteAsync();
-            else
-                context.Abort();
+            await FailAsync(context);
         }
+    }
+
+    /// <summary>
+    /// After an exception, the web server sends what was flushed, such as an error event, and omits the end of the body. It leaves a completed
+    /// response alone. HTTP/1.0 marks no end, so only a reset shows the failure there.
+    /// </summary>
+    private static async Task FailAsync(HttpContext context)
+    {
+        var lost = new LockLostException("The request lost its lock while it produced its response.");
+        if (FailureResponse.For(context, lost) is { } response)
+            await response.WriteAsync();
+        else if (HttpProtocol.IsHttp10(context.Request.Protocol))
+            context.Abort();
+        else
+            throw lost;
+    }
+
+    /// <summary>Runs after a loss. It also keeps the response out of the output cache, which stores it before this middleware can act.</summary>
+    private static bool IsCutShort(IFeatureCollection features)
+    {
+        bool isStreaming = IsStreaming(features);
+        if (isStreaming)
+            features.Get<IOutputCacheFeature>()?.Context.AllowCacheStorage = false;
+        return isStreaming;
     }
 
     /// <summary>The exception that <c>UseExceptionHandler</c> caught, if any. That middleware throws another one if its page is missing.</summary>

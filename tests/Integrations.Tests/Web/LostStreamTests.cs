@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.WebSockets;
+using System.Text;
 using Coordination.Recipes;
 using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
@@ -135,6 +136,52 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_error_event_after_the_loss_arrives_and_a_completed_response_stays(bool completes)
+    {
+        await StartAsync(async response =>
+        {
+            await using (IDistributedLockHandle handle = await AcquireAsync("rows"))
+            {
+                await response.WriteAsync("row ");
+                await _app.LoseAsync(handle);
+            }
+
+            await response.WriteAsync("error");
+            await (completes ? response.CompleteAsync() : Task.CompletedTask);
+        });
+
+        // An abort can overtake the last bytes, so one request proves little.
+        for (int i = 0; i < 10; i++)
+        {
+            using HttpResponseMessage response = await _app.Http.GetAsync("/api", HttpCompletionOption.ResponseHeadersRead);
+            using var body = new MemoryStream();
+            Exception? end = await Record.ExceptionAsync(async () => await (await response.Content.ReadAsStreamAsync()).CopyToAsync(body));
+            Assert.Equal(("row error", completes), (Encoding.UTF8.GetString(body.ToArray()), end is null));
+        }
+    }
+
+    [Fact]
+    public async Task Output_caching_stores_only_a_complete_response()
+    {
+        int calls = 0;
+        _app.Handler = async context =>
+        {
+            await using IDistributedLockHandle handle = await AcquireAsync("rows");
+            await context.Response.WriteAsync(FormattableString.Invariant($"call {++calls}"));
+            if (calls == 1)
+                await _app.LoseAsync(handle);
+            return null;
+        };
+        await _app.StartAsync(
+            add: static coordination => coordination.Services.AddOutputCache(static cache => cache.AddBasePolicy(static policy => policy.Expire(Hang.Limit))),
+            use: static app => app.UseOutputCache());
+
+        Assert.Equal([Aborted, "200 call 2", "200 call 2"], [await OutcomeAsync(), await OutcomeAsync(), await OutcomeAsync()]);
+    }
+
+    [Theory]
     [InlineData(false, "200 row")]
     [InlineData(true, Aborted)]
     public async Task A_term_that_ends_with_its_requests_own_latch_is_not_lost(bool loses, string expected)
@@ -177,6 +224,7 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
         await client.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, Cancellation);
 
         Assert.False(await aborted.Task.WaitAsync(Hang.Limit));
+        Assert.DoesNotContain(_app.Services.GetFakeLogCollector().GetSnapshot(), static log => log.Exception is LockLostException);
     }
 
     [Theory]
@@ -266,11 +314,11 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
         }
         catch (HttpRequestException) when (Errors() == errors)
         {
-            // A handler that throws also ends the connection, but logs an error first.
+            // A handler that throws also ends the connection, but logs another error first.
             return Aborted;
         }
 
-        int Errors() => _app.Services.GetFakeLogCollector().GetSnapshot().Count(static log => log.Level >= LogLevel.Error);
+        int Errors() => _app.Services.GetFakeLogCollector().GetSnapshot().Count(static log => log is { Level: >= LogLevel.Error, Exception: not LockLostException });
     }
 
     /// <summary>Reports whether a request was aborted before it completed. A client that has closed its WebSocket cannot tell.</summary>
