@@ -217,6 +217,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
 
         // The failed start must have released the directory and the ports.
         options.Ensemble.Members = null;
+        await File.WriteAllTextAsync(_directory.Combine("lead-alone"), "");
         await using ServerHost alone = await ServerHost.StartAsync(options, new ServerEnvironment(), TestContext.Current.CancellationToken);
     }
 

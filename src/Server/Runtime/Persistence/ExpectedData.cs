@@ -10,6 +10,7 @@ namespace Coordination.Server.Runtime.Persistence;
 internal static class ExpectedData
 {
     private const string Permission = "initialize";
+    private const string LogLocation = "dataLogDir.last";
 
     /// <summary>
     /// Refuses to start if the log or a directory is missing. Call it before opening the directories, because that creates them.
@@ -19,6 +20,8 @@ internal static class ExpectedData
     {
         if (!MayBeNew(disk, storage, options))
             RequireLog(disk, storage);
+        if (!new CommitRecordFile(disk, storage).IsOfMember)
+            RequireOwnLog(disk, storage);
         if (options.CreateDataDirectory)
             return;
 
@@ -38,9 +41,7 @@ internal static class ExpectedData
                 + $"standalone server, or create the file '{PermissionIn(storage.DataDirectory)}' to start with an empty database.");
         }
 
-        if (HasRunHere(disk, storage) && !IsPermitted(disk, storage))
-            RequireLog(disk, storage);
-
+        RequireOwnLog(disk, storage);
         StorageEngine engine = StorageEngine.Open(disk, storage);
         try
         {
@@ -53,6 +54,7 @@ internal static class ExpectedData
 
             admit();
             new CommitRecordFile(disk, storage).MarkStandalone();
+            RecordLogLocation(disk, storage);
             return engine;
         }
         catch
@@ -136,6 +138,40 @@ internal static class ExpectedData
     private static bool HasRunHere(IDisk disk, StorageOptions storage) =>
         HasLockFile(disk, storage.DataDirectory)
         && !(new CommitRecordFile(disk, storage).TryRead() is { ChosenAt.Epoch: >= RestoredHistory.FirstEpoch } record && record.Committed == record.ChosenAt);
+
+    /// <summary>Requires the log of data that no other server has: that of a standalone server, also at its first start as a member.</summary>
+    private static void RequireOwnLog(IDisk disk, StorageOptions storage)
+    {
+        if (!HasRunHere(disk, storage) || IsPermitted(disk, storage))
+            return;
+
+        RequireLog(disk, storage);
+        if (!DataDirectory.IsSplit(storage) && Holds(disk, storage.SnapshotFiles, DataFileName.LooksLikeSnapshot)
+            && !Holds(disk, storage.SnapshotFiles, DataFileName.LooksLikeLog)
+            && SmallFile.TryRead(disk, Path.Combine(storage.DataDirectory, LogLocation)) is { } former)
+        {
+            throw new DataDirectoryException(
+                $"'{storage.SnapshotFiles}' has no log, because this server last ran with dataLogDir={former}. Starting would lose all writes since "
+                + $"the newest snapshot. Set dataLogDir again, move the logs here, or create the file '{PermissionIn(storage.DataDirectory)}' to "
+                + "accept the loss.");
+        }
+    }
+
+    private static void RecordLogLocation(IDisk disk, StorageOptions storage)
+    {
+        string record = Path.Combine(storage.DataDirectory, LogLocation);
+        try
+        {
+            if (!DataDirectory.IsSplit(storage))
+                SmallFile.Remove(disk, record);
+            else if (SmallFile.TryRead(disk, record) != storage.DataLogDirectory)
+                SmallFile.Replace(disk, record + ".tmp", record, storage.DataLogDirectory!, Path.Combine(storage.DataDirectory, DataDirectoryLock.FileName));
+        }
+        catch (DiskException e) when (e is not DiskSyncException)
+        {
+            // A server with a full disk must still start. The next start writes the record.
+        }
+    }
 
     private static bool HasLockFile(IDisk disk, string directory) => disk.Exists(Path.Combine(directory, DataDirectoryLock.FileName));
 

@@ -40,6 +40,34 @@ public sealed class LostLogTests : IDisposable
     }
 
     [Fact]
+    public async Task The_first_start_as_a_member_needs_the_log_too()
+    {
+        await WriteAsync("/a");
+        Directory.Delete(Log, recursive: true);
+        CoordinationServerOptions options = TestServer.Options(Data);
+        (options.DataLogDirectory, options.Ensemble.StandaloneEnabled, options.Ensemble.MyId) = (Log, false, 1);
+        options.Ensemble.Servers[1] = EnsembleMemberOptions.Parse(FormattableString.Invariant($"127.0.0.1:{LoopbackPort.Free()}:{LoopbackPort.Free()}"));
+
+        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
+
+        Assert.Contains(Path.Combine(Log, "version-2"), refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Settings_that_no_longer_name_the_log_directory_are_refused_until_the_log_has_moved()
+    {
+        await WriteAsync("/a");
+
+        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(TestServer.Options(Data)));
+
+        Assert.Contains($"dataLogDir={Log}", refusal.Message, StringComparison.Ordinal);
+        foreach (string file in Directory.GetFiles(Path.Combine(Log, "version-2"), "log.*"))
+            File.Move(file, Path.Combine(Data, "version-2", Path.GetFileName(file)));
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(Data));
+        Assert.True(await server.Host.CallAsync(static (replica, _) => replica.State.Tree.Find("/a") is not null));
+    }
+
+    [Fact]
     public async Task An_initialize_file_accepts_the_loss_once()
     {
         await WriteAsync("/a");
