@@ -129,14 +129,18 @@ Refuses to turn TLS off by default: in a new installation, and in an upgrade tha
 TLS upgrades without a choice.
 */}}
 {{- define "coordination.tlsChoice" -}}
+{{- $unset := list }}
+{{- range list "tls.client.enabled" "tls.members.enabled" }}
+{{- if not (has (include "coordination.value" (list $ . "")) (list "true" "false")) }}{{ $unset = append $unset (printf "%s=false" .) }}{{ end }}
+{{- end }}
 {{- range $side, $folder := dict "client" "/secrets/client-tls/" "members" "/secrets/member-tls/" }}
-{{- if not (has (include "coordination.value" (list $ (printf "tls.%s.enabled" $side) "")) (list "true" "false")) }}
+{{- if has (printf "tls.%s.enabled=false" $side) $unset }}
 {{- $running := lookup "v1" "ConfigMap" $.Release.Namespace (include "coordination.name" $) }}
 {{- $isNew := $.Release.IsInstall }}
 {{- /* An upgrade of a parent chart can add this one. The list is not empty if Helm can see the cluster. */}}
 {{- if not (or $isNew $running) }}{{ $isNew = lookup "v1" "ConfigMap" $.Release.Namespace "" }}{{ end }}
 {{- if $isNew }}
-{{- fail (printf "Choose TLS or an open ensemble: tls.%s.enabled is not set. For TLS, use the values from `coordination init --helm-release %s --namespace %s`. To let every pod read and change all data, add --set tls.client.enabled=false,tls.members.enabled=false" $side $.Release.Name $.Release.Namespace) }}
+{{- fail (printf "Choose TLS or an open ensemble: tls.%s.enabled is not set. For TLS, use the values from `coordination init --helm-release %s --namespace %s`. To let every pod reach all data without TLS, add --set %s" $side $.Release.Name $.Release.Namespace (join "," $unset)) }}
 {{- end }}
 {{- if and (contains $folder (dig "data" "zoo.cfg" "" $running)) (not (contains $folder (include "coordination.config" $))) }}
 {{- fail (printf "The running ensemble uses TLS, but tls.%s.enabled is not set. Add --reuse-values or your values file. To turn TLS off, set it to false" $side) }}

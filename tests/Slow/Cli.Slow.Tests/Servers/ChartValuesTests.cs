@@ -62,6 +62,7 @@ public sealed class ChartValuesTests : IDisposable
         InvalidOperationException rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => HelmChart.RunAsync(_home, command));
 
         Assert.Contains($"tls.{missing}.enabled is not set", rejection.Message, StringComparison.Ordinal);
+        Assert.Equal(missing == "client", rejection.Message.Contains("--set tls.client.enabled=false", StringComparison.Ordinal));
         Assert.Contains("kind: StatefulSet", await HelmChart.RunAsync(_home, [.. command, HelmChart.Open]), StringComparison.Ordinal);
         Assert.Contains("kind: StatefulSet", await HelmChart.RunAsync(_home, [.. command, "--is-upgrade"]), StringComparison.Ordinal);
     }
