@@ -91,7 +91,7 @@ internal sealed class KeyAccessGuard(ICoordinationClient client, ZnodePath path,
     private string Describe(bool exists) =>
         $"The application has credentials, but nothing keeps other clients from reading its Data Protection keys under {path} and forging cookies. "
         + (exists
-            ? $"Run 'coordination acl set -r {path} auth::cdrwa' with the application's connection string and credentials. "
+            ? $"Run 'coordination acl set -r {path} auth::cdrwa --yes' with the application's connection string and credentials. "
                 + "DefaultAccess=Creator alone would restrict only future keys. "
             : "Set the client option DefaultAccess to Creator. ")
         + "For the alternatives, see docs/recipes/data-protection.md#restrict-access-to-the-keys.";

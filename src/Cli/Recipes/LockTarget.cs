@@ -40,15 +40,16 @@ internal sealed class LockTarget
     /// Refuses a name that may mean an application's lock, unless the connection has a chroot. A path is how the user insists, so it gets
     /// only a warning, and only if an application has the same one.
     /// </summary>
-    public async Task CheckScopeAsync(Invocation call, ICoordinationClient client, CancellationToken cancellationToken)
+    public async Task CheckScopeAsync(Invocation call, CoordinationClient client, CancellationToken cancellationToken)
     {
+        if (_settings.HasChroot)
+            await CheckChrootAsync(client, cancellationToken);
         if (_settings.HasChroot || Path.IsRoot)
             return;
 
         ApplicationSurvey survey = await ApplicationSurvey.ReadAsync(client, cancellationToken);
-        string[] names = [.. survey.Applications.Select(static one => one.Name), .. survey.Damaged.Select(static record => record.Name)];
-        if (!_isPath && names.Length > 0)
-            throw Refusal($"Each registered application has its own locks. To take one, pass --app with one of: {ZnodeOptions.Some(names)}.");
+        if (!_isPath && AdviceFor(survey) is { } applications)
+            throw Refusal(applications);
 
         if (await new ChrootSearch(client).FindAsync(Path, survey.Applications.Select(static one => one.Root), cancellationToken) is not { } chroot)
             return;
@@ -66,9 +67,37 @@ internal sealed class LockTarget
     private static ZnodePath PathOf(string name)
     {
         ZnodePath basePath = new LockOptions().BasePath;
-        return NameMapper.LeadingSlashViolation(basePath, name, "'lock --path'") is { } violation
-            ? throw CliException.Usage($"{violation} If you meant a znode path, add --path. For an application's path, also pass --app or its chroot.")
-            : LockName.ToPath(basePath, name);
+        if (NameMapper.LeadingSlashViolation(basePath, name, "'lock --path'") is not { } violation)
+            return LockName.ToPath(basePath, name);
+
+        // Without its slash, a listed path would be the name of another lock.
+        throw CliException.Usage(name.Split($"{basePath}/", 2) is [_, var rest]
+            ? $"For the lock that is listed at this path, use the name '{rest}' with the lock's --app or chroot, or '--path {name}' with neither. "
+                + $"If it is no listed path: {violation}"
+            : $"{violation} If you meant a znode path, add --path.");
+    }
+
+    private static string? AdviceFor(ApplicationSurvey survey) =>
+        survey.Applications.Select(static one => one.Name).Concat(survey.Damaged.Select(static record => record.Name)).ToArray() is [_, ..] names
+            ? $"Each registered application has its own locks. To take one, pass --app with one of: {ZnodeOptions.Some(names)}."
+            : null;
+
+    /// <summary>Refuses a path that repeats the chroot, and a chroot that may be a mistake for an application's. The lock would create it.</summary>
+    private async Task CheckChrootAsync(CoordinationClient client, CancellationToken cancellationToken)
+    {
+        (ICoordinationClient outside, ZnodePath chroot) = client.WithoutChroot();
+        if (_isPath && Path != chroot && Path.IsAtOrBelow(chroot) && await MissingChroot.IsMissingAsync(client, Path.Parent, cancellationToken))
+        {
+            throw CliException.Usage($"--path is relative to the chroot {chroot}, so the command did not run. Pass '--path {Path.Value[chroot.Value.Length..]}'. "
+                + $"If you do mean {_settings.ToServerPath(Path)}, pass that path without a chroot or --app.");
+        }
+
+        if (await MissingChroot.IsMissingAsync(outside, chroot, cancellationToken)
+            && AdviceFor(await ApplicationSurvey.ReadAsync(outside, cancellationToken)) is { } advice)
+        {
+            throw CliException.Usage($"The chroot {chroot} does not exist, so the command did not run. {advice} "
+                + $"If the chroot is right, first run 'coordination create -p {chroot}' without it.");
+        }
     }
 
     private CliException Refusal(string advice) => CliException.Usage(

@@ -18,7 +18,7 @@ internal static class ParentAcl
         path.IsRoot ? null : await ChooseUnderAsync(tree, path.Parent, cancellationToken);
 
     /// <summary>Chooses the ACL for new znodes under a path, from the nearest znode at or above it that exists.</summary>
-    /// <returns>Null for the client's default, if everyone may read that znode and its ACL is open or unsuitable for a copy.</returns>
+    /// <returns>Null for the client's default, if everyone may read that znode. A copy would then only take write access away.</returns>
     /// <exception cref="CoordinationException">That znode is protected, and this client cannot copy its ACL.</exception>
     public static async Task<IReadOnlyList<Acl>?> ChooseUnderAsync(AclTree tree, ZnodePath owner, CancellationToken cancellationToken)
     {
@@ -28,13 +28,10 @@ internal static class ParentAcl
             return null;
 
         IReadOnlyList<Acl> acl = await ForChildAsync(tree, parent, cancellationToken);
-        bool isKnown = acl is not [] && !AclTree.IsMasked(acl);
-
-        // A copy without an administrator, such as world:anyone:cr, could never be corrected, and hides nothing if it is public.
         if (AclLookup.IsPublic(acl))
-            return isKnown && acl.Any(static entry => entry.Permissions.HasFlag(Permissions.Admin)) ? acl : null;
+            return AclTree.IsOpen(acl) ? acl : null;
 
-        return isKnown ? acl : throw new CoordinationException(
+        return acl is not [] && !AclTree.IsMasked(acl) ? acl : throw new CoordinationException(
             ErrorCode.NoAuth,
             $"Cannot give a new znode the readers of {owner}, because you need the admin permission to copy that ACL. Nothing was changed. "
             + $"Create the child of {owner} with 'coordination create --acl'.",

@@ -61,6 +61,14 @@ public sealed class TextEncodingTests : IAsyncLifetime
         await _tool.SucceedAsync(command.Split(' '));
     }
 
+    [Fact]
+    public async Task Truncated_UTF16_is_refused()
+    {
+        await SaveAsync(Encoding.Unicode.GetBytes("\ufeffLodz")[..^1]);
+
+        (await _tool.RunAsync("config", "set", "City", "--file", "in.txt")).Expect(ExitCodes.Usage, "line 1");
+    }
+
     [Theory]
     [InlineData("create /city")]
     [InlineData("config set City")]

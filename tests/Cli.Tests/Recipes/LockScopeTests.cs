@@ -65,12 +65,41 @@ public sealed class LockScopeTests : IAsyncLifetime
         await ExpectQuietAttemptAsync("migrations");
     }
 
+    [Theory]
+    [InlineData("/locks/migrations")]
+    [InlineData("/apps/orders/locks/migrations")]
+    public async Task A_listed_path_is_refused_as_a_name_and_the_first_advice_selects_that_lock(string path) =>
+        (await LockAsync(path)).Expect(ExitCodes.Usage, $"use the name 'migrations' with the lock's --app or chroot, or '--path {path}' with neither.");
+
     [Fact]
-    public async Task A_listed_path_is_refused_as_a_name() => (await LockAsync("/locks/migrations")).Expect(ExitCodes.Usage, "add --path");
+    public async Task A_path_that_repeats_the_chroot_is_refused_unless_its_parent_exists_there()
+    {
+        await _tool.Client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/apps/orders"}""");
+        await _tool.Client.CreateLock("/apps/orders/locks/migrations").AcquireAsync();
+
+        (await LockAsync("--path /apps/orders/locks/migrations --app orders")).Expect(ExitCodes.Usage, $"'{Outside}'");
+        await ExpectQuietAttemptAsync($"{Outside} --app orders");
+
+        await _tool.Client.CreateLock("/apps/orders/apps/orders/job").AcquireAsync();
+        await ExpectQuietAttemptAsync("--path /apps/orders/job --app orders");
+    }
+
+    [Fact]
+    public async Task A_missing_chroot_is_refused_where_applications_are_registered()
+    {
+        string arguments = $"migrations --server {_tool.Server.ConnectionString}/orders";
+        await _tool.Client.CreateOrSetAsync("/apps/:registry/orders", """{"root":"/apps/orders"}""");
+
+        (await LockAsync(arguments)).Expect(ExitCodes.Usage, "--app with one of: orders.");
+
+        Assert.Null(await _tool.Client.ExistsAsync("/orders"));
+        await _tool.Client.CreateLock("/orders/locks/migrations").AcquireAsync();
+        await ExpectQuietAttemptAsync(arguments);
+    }
 
     private async Task ExpectQuietAttemptAsync(string arguments) =>
         Assert.DoesNotContain("warning", (await LockAsync(arguments)).Expect(ExitCodes.Timeout).Error, StringComparison.Ordinal);
 
     private Task<CommandResult> LockAsync(string arguments) =>
-        _tool.RunAsync(["lock", .. arguments.Split(' '), "--timeout", "0", "--", Environment.ProcessPath!]);
+        _tool.RunAsync(["lock", .. arguments.Split(' '), "--timeout", "0", "--", Environment.ProcessPath!, "--help"]);
 }

@@ -26,7 +26,9 @@ public sealed class ParentReadersTests
 
             CommandResult result = await tool.WithInput(Export).SucceedAsync([.. command.Split(' '), "--server", tool.Server.ConnectionString + chroot]);
 
-            Assert.Empty(result.Error);
+            Assert.All(
+                result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+                static line => Assert.StartsWith("warning: The chroot /secrets/a does not exist.", line, StringComparison.Ordinal));
             foreach (string path in created.Split(' '))
             {
                 await Assert.ThrowsAsync<AccessDeniedException>(async () => await tool.Client.TryGetAsync(path));
@@ -62,18 +64,18 @@ public sealed class ParentReadersTests
     }
 
     [Theory]
-    [InlineData("world:anyone:cdrwa", "world:anyone:cdrwa")]
-    [InlineData("world:anyone:cr", "world:anyone:cdrwa")]
-    [InlineData("world:anyone:cr,digest:bob:AAAAAAAAAAAAAAAAAAAAAAAAAAA=:a", "world:anyone:cdrwa")]
-    [InlineData("world:anyone:r,ip:127.0.0.1:cdrwa", "world:anyone:r,ip:127.0.0.1:cdrwa")]
-    public async Task Under_a_public_parent_the_creator_can_always_change_its_znode(string acl, string expected)
+    [InlineData("world:anyone:cdrwa")]
+    [InlineData("world:anyone:cr")]
+    [InlineData("world:anyone:cr,digest:bob:AAAAAAAAAAAAAAAAAAAAAAAAAAA=:a")]
+    [InlineData("world:anyone:r,ip:127.0.0.1:cdrwa")]
+    public async Task Under_a_public_parent_a_znode_is_open(string acl)
     {
         await using TestTool tool = await StartAsync(acl);
 
         await tool.SucceedAsync("create", "/secrets/a", "1");
 
         await tool.SucceedAsync("set", "/secrets/a", "2");
-        Assert.Equal(expected, await AclAsync(tool, "/secrets/a"));
+        Assert.Equal("world:anyone:cdrwa", await AclAsync(tool, "/secrets/a"));
     }
 
     [Theory]

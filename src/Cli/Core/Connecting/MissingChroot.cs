@@ -10,14 +10,20 @@ internal static class MissingChroot
     public static async Task WarnAsync(CoordinationClient client, Output output, CancellationToken cancellationToken)
     {
         (ICoordinationClient outside, ZnodePath chroot) = client.WithoutChroot();
+        if (!chroot.IsRoot && await IsMissingAsync(outside, chroot, cancellationToken))
+            output.Warning($"The chroot {chroot} does not exist. Check the connection string. If it is right, the first write creates the chroot.");
+    }
+
+    public static async Task<bool> IsMissingAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
         try
         {
-            if (!chroot.IsRoot && await outside.ExistsAsync(chroot, cancellationToken) is null)
-                output.Warning($"The chroot {chroot} does not exist. Check the connection string. If it is right, the first write creates the chroot.");
+            return await client.ExistsAsync(path, cancellationToken) is null;
         }
         catch (AccessDeniedException)
         {
             // Only a znode that exists denies access.
+            return false;
         }
     }
 }

@@ -142,7 +142,10 @@ internal static class InputFile
     private static string ReadAll(byte[] bytes)
     {
         using StreamReader reader = OpenText(new MemoryStream(bytes));
-        return reader.ReadToEnd().TrimStart('\ufeff');
+        string text = reader.ReadToEnd().TrimStart('\ufeff');
+
+        // The encodings that a byte order mark selects have the default replacement.
+        return reader.CurrentEncoding == Utf8 ? text : text.Replace('\ufffd', Substitute);
     }
 
     private static IEnumerable<long> UnreadableLines(string text)
