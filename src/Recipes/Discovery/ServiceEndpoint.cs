@@ -38,8 +38,8 @@ internal static class ServiceEndpoint
         // A URL that an explicit port has selected from the web server supplies no other port, even if a proxy changes its scheme.
         Uri? plain = Array.Find(listening, static url => !IsTls(url));
         Uri? secure = Array.Find(listening, IsTls);
-        int? port = options.Port ?? (given.Length > 0 ? plain?.Port : null);
-        int? sslPort = options.SslPort ?? (given.Length > 0 ? secure?.Port : null);
+        int? port = Offered(options.Port) ?? (given.Length > 0 ? plain?.Port : null);
+        int? sslPort = Offered(options.SslPort) ?? (given.Length > 0 ? secure?.Port : null);
         if (port is null && sslPort is null)
             throw new InvalidOperationException(OneLine(
                 $"Service '{service}' has no port to advertise because it listens on no TCP address. Set Port or SslPort."));
@@ -59,8 +59,14 @@ internal static class ServiceEndpoint
             // A named endpoint does not get the path of the URI template.
             Endpoints = Named(instance with { UriSpec = null }, options, configured.Where(endpoint => listening.Contains(endpoint.Url))),
             Paths = NamedEndpoints.FromPaths(
-                [("http", SharedPath(plain, listening)), ("https", SharedPath(secure, listening)), .. NamedPaths(options)]),
+                [("http", PathOf(plain, port)), ("https", PathOf(secure, sslPort)), .. NamedPaths(options)]),
         };
+
+        int? Offered(int? number) => options.Address is null && HasPort(bound, number) && !HasPort(listening, number) ? null : number;
+
+        // A port without a URL is mapped to one of the others.
+        string? PathOf(Uri? url, int? number) => url is not null ? SharedPath(url, listening)
+            : number is not null && known.Select(BasePath.Of).Distinct(StringComparer.Ordinal).ToArray() is [var only] ? only : null;
 
         bool Accepts(IPAddress own, int? number) => number is null || Array.Exists(known, url => url.Port == number && CoversIPv6(url, own));
     }
@@ -111,10 +117,10 @@ internal static class ServiceEndpoint
         .Select(static (string, string?) (endpoint) => ($"_{endpoint.Key}", BasePath.Of(Parse(endpoint.Value))));
 
     /// <summary>Returns the path of a URL, or null if its port also serves another path, as it can with HTTP.sys.</summary>
-    private static string? SharedPath(Uri? url, Uri[] listening) =>
-        url is not null && Array.TrueForAll(listening, other => other.Port != url.Port || BasePath.Of(other) == BasePath.Of(url))
-            ? BasePath.Of(url)
-            : null;
+    private static string? SharedPath(Uri url, Uri[] listening) =>
+        Array.TrueForAll(listening, other => other.Port != url.Port || BasePath.Of(other) == BasePath.Of(url)) ? BasePath.Of(url) : null;
+
+    private static bool HasPort(Uri[] urls, int? port) => Array.Exists(urls, url => url.Port == port);
 
     private static bool HasExplicitPort(Uri url, ServiceRegistrationOptions options) => url.Port == options.Port || url.Port == options.SslPort;
 
@@ -163,7 +169,7 @@ internal static class ServiceEndpoint
         return options.Address is not null || isLocal
             ? listening
             : throw new InvalidOperationException(OneLine(
-                $"Service '{service}' listens only on {listening[0].Host}, which other machines cannot reach. "
+                Invariant($"Service '{service}' listens only on {listening[0].Host}, which other machines cannot reach, for port {listening[0].Port}. ")
                 + $"Listen on a network address, use the Development environment, or set {nameof(options.Address)} to register it anyway."));
     }
 

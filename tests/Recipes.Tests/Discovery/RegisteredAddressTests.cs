@@ -66,6 +66,30 @@ public sealed class RegisteredAddressTests
     }
 
     [Theory]
+    [InlineData("http://localhost:80 https://[::]:443", "10.0.0.5", null, 443)]
+    [InlineData("http://[::]:80 https://localhost:443", "10.0.0.5", 80, null)]
+    [InlineData("http://10.0.0.1:80 https://10.0.0.2:443", "10.0.0.1", 80, null)]
+    [InlineData("http://[::]:80", "10.0.0.5", 80, 443)]
+    public void An_explicit_port_that_listens_only_on_another_address_is_left_out(string serverUrls, string address, int? port, int? sslPort)
+    {
+        ServiceInstance instance = ServiceEndpoint.Describe(
+            "stock", "one", new() { Port = 80, SslPort = 443 }, [], default, serverUrls: serverUrls.Split(' '), ownAddresses: Addresses("10.0.0.5"));
+
+        Assert.Equal((address, port, sslPort), (instance.Address, instance.Port, instance.SslPort));
+    }
+
+    [Theory]
+    [InlineData("http://*:80/shop", "/shop")]
+    [InlineData("http://*:80/shop http://*:81/admin", "/")]
+    public void A_mapped_port_has_the_path_that_all_URLs_share(string serverUrls, string path)
+    {
+        ServiceInstance instance = ServiceEndpoint.Describe(
+            "stock", "one", new() { SslPort = 443 }, [], default, serverUrls: serverUrls.Split(' '), ownAddresses: Addresses("10.0.0.5"));
+
+        Assert.Equal(path, instance.FindEndpoint("https")!.AbsolutePath);
+    }
+
+    [Theory]
     [InlineData(80, "10.0.0.9", 443)]
     [InlineData(8080, "10.0.0.8", null)]
     public void Explicit_port_selects_among_the_URLs_of_the_option(int port, string address, int? sslPort)

@@ -90,6 +90,7 @@ public sealed class OperatorTests(Chromium chromium)
         await site.CreateAsync("/data", "1");
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "znodes?path=/data");
         IMouse mouse = window.Page.Mouse;
+        await window.Button("Edit").WaitForAsync();
 
         await window.Button("Pause").DblClickAsync();
         Assert.Equal("Paused", await window.Page.Locator("#state").InnerTextAsync());
