@@ -127,10 +127,10 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         ConfigurationCommit commit = await write(call.Get(_message));
         SettingKeys.Report(call.Output, commit.Changes);
         store.Warn(commit.Plan.Before.Warnings);
-        await store.DescribeAsync(commit, "Changed", cancellationToken);
 
         UndoRule rule = call.Get(_rollback) ? UndoRule.Rejected : call.Get(_keep) ? UndoRule.None : UndoRule.Invalid;
         var review = new RolloutReview(call, store, commit, call.Get(_wait), rule);
+        await review.DescribeAsync(cancellationToken);
         if (rollout is null || (rollout.InstanceCount == 0 && call.Get(_wait) is null))
             return review.ReportSilence(silence);
         return call.Get(_noWait) ? ExitCodes.Success : await review.RunAsync(rollout, cancellationToken);

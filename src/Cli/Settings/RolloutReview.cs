@@ -7,6 +7,21 @@ namespace Coordination.Cli.Settings;
 /// <param name="wait">The value of <c>--wait</c>. Without it, the wait is brief and only a rejection of this change fails the command.</param>
 internal sealed class RolloutReview(Invocation call, SettingStore store, ConfigurationCommit commit, TimeSpan? wait, UndoRule rule)
 {
+    private const string Interrupted = "The change is stored, and may be invalid. Check it with 'config status'.";
+
+    public async Task DescribeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await store.DescribeAsync(commit, "Changed", cancellationToken);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested && commit.Changes.Count > 0)
+        {
+            call.Output.Warning(Interrupted);
+            throw;
+        }
+    }
+
     public async Task<int> RunAsync(ConfigurationRollout rollout, CancellationToken cancellationToken)
     {
         ChangeReview review = await WaitAsync(rollout, cancellationToken);
@@ -63,7 +78,7 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested && commit.Changes.Count > 0)
         {
-            call.Output.Warning("The change is stored, and may be invalid. Check it with 'config status'.");
+            call.Output.Warning(Interrupted);
             throw;
         }
     }
