@@ -145,7 +145,7 @@ internal static class InputFile
         string text = reader.ReadToEnd().TrimStart('\ufeff');
 
         // The encodings that a byte order mark selects have the default replacement.
-        return reader.CurrentEncoding == Utf8 ? text : text.Replace('\ufffd', Substitute);
+        return ReferenceEquals(reader.CurrentEncoding, Utf8) ? text : text.Replace('\ufffd', Substitute);
     }
 
     private static IEnumerable<long> UnreadableLines(string text)
