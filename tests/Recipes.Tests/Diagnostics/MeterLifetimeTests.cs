@@ -132,7 +132,7 @@ public sealed class MeterLifetimeTests : IDisposable
             "the client and its tag are collected");
     }
 
-    private static async Task RunHostAsync()
+    internal static async Task RunHostAsync()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddEmbeddedCoordinationServer();
