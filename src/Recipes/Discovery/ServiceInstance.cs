@@ -79,7 +79,7 @@ public sealed record ServiceInstance
     public bool AcceptsCalls() => Enabled && ServiceStatus.IsUp(this);
 
     /// <summary>Finds the base URI for calls with a scheme, including the path that the instance has registered.</summary>
-    /// <remarks>Unlike <see cref="ToUri"/>, it uses only the path of <see cref="UriSpec"/>, and only if that addresses a main port.</remarks>
+    /// <remarks>Unlike <see cref="ToUri"/>, it ignores <see cref="UriSpec"/>.</remarks>
     /// <param name="scheme">The scheme. <c>http</c> uses <see cref="Port"/>, and <c>https</c> uses <see cref="SslPort"/>.</param>
     /// <param name="name">
     /// The name of one of the <see cref="Endpoints"/>, or <see langword="null"/> for the main ports. The main ports also have the names
@@ -98,7 +98,7 @@ public sealed record ServiceInstance
         int? port = Same(scheme, Uri.UriSchemeHttps) ? SslPort : Same(scheme, Uri.UriSchemeHttp) ? Port : null;
         return port is > 0 and <= ushort.MaxValue && Uri.CheckHostName(host) != UriHostNameType.Unknown
             && Uri.TryCreate(Invariant($"{scheme}://{host}:{port}"), UriKind.Absolute, out Uri? uri)
-            ? WithPath(uri, Paths.GetValueOrDefault(scheme)?.OriginalString ?? TemplatePath(uri))
+            ? WithPath(uri, Paths.GetValueOrDefault(scheme)?.OriginalString)
             : null;
 
         static bool Same(string x, string y) => x.Equals(y, StringComparison.OrdinalIgnoreCase);
@@ -106,13 +106,6 @@ public sealed record ServiceInstance
 
     private static Uri WithPath(Uri endpoint, string? path) =>
         path is null || endpoint.AbsolutePath != "/" ? endpoint : new UriBuilder(endpoint) { Path = path }.Uri;
-
-    // A template can also describe another server, such as a gateway, whose path means nothing to this instance.
-    private string? TemplatePath(Uri endpoint) =>
-        UriSpec is not null && ToUri(endpoint.Scheme) is { Scheme: "http" or "https", AbsolutePath: not "/" } uri
-            && uri.Host == endpoint.Host && (uri.Port == Port || uri.Port == SslPort)
-            ? uri.AbsolutePath
-            : null;
 
     private string? PlainAddress(string scheme)
     {

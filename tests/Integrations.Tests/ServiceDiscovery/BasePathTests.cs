@@ -59,28 +59,16 @@ public sealed class BasePathTests : IAsyncLifetime
             Assert.Equal(sent, await http.GetStringAsync(new Uri(called), Cancellation));
     }
 
+    // A template can name one resource, such as a status page, and Curator's instances use it that way.
     [Theory, MemberData(nameof(Callers))]
-    public async Task The_path_of_a_URI_template_is_kept_only_if_the_template_addresses_the_instance(string kind)
+    public async Task The_path_of_a_URI_template_does_not_apply_to_calls(string kind)
     {
-        (string Service, string Template, string Path)[] services =
-        [
-            ("own", "{scheme}://{address}:{port}/{name}", "/own/x"),
-            ("bare", "{scheme}://{address}:{port}", "/x"),
-            ("gateway", "http://gateway.test:{port}/{name}", "/x"),
-            ("admin", "http://{address}:2/admin", "/x"),
-            ("database", "mysql://{address}:{port}/orders", "/x"),
-        ];
         WebApplication owner = await _fixture.StartAsync(builder => _fixture.AddClient(builder.Services));
-        foreach ((string service, string template, _) in services)
-        {
-            ServiceInstance instance = new() { Name = service, Id = "one", Address = "127.0.0.1", Port = 1, UriSpec = UriSpec.Parse(template) };
-            await _fixture.RegisterAsync(owner, instance);
-        }
-
+        UriSpec template = UriSpec.Parse("{scheme}://{address}:{port}/status");
+        await _fixture.RegisterAsync(owner, new() { Name = "stock", Id = "one", Address = "127.0.0.1", Port = 1, UriSpec = template });
         using HttpClient http = await StartCallerAsync(kind);
 
-        foreach ((string service, _, string path) in services)
-            Assert.Equal($"http://127.0.0.1:1{path}", await http.GetStringAsync(new Uri($"http://{service}/x"), Cancellation));
+        Assert.Equal("http://127.0.0.1:1/x", await http.GetStringAsync(new Uri("http://stock/x"), Cancellation));
     }
 
     // An instance of an earlier release registers no path, although it serves the same one.
