@@ -13,7 +13,8 @@ internal static class ServerCompilation
 {
     private const string ImplicitUsings =
         "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;"
-        + "global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;";
+        + "global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;"
+        + "global using static System.FormattableString;";
 
     // All tests share the references and semantic models, because the compiler caches metadata and bindings in them.
     private static readonly ConcurrentDictionary<string, Lazy<MetadataReference>> References = new(StringComparer.Ordinal);
@@ -46,14 +47,16 @@ internal static class ServerCompilation
         where !except.Contains(Path.GetFileNameWithoutExtension(path))
         select References.GetOrAdd(path, static file => new(() => MetadataReference.CreateFromFile(file))).Value;
 
+    /// <summary>Compiles sources in place of the assembly with this name.</summary>
+    public static CSharpCompilation Compile(string assembly, IEnumerable<SyntaxTree> sources) => CSharpCompilation.Create(
+        assembly,
+        sources.Append(CSharpSyntaxTree.ParseText(ImplicitUsings, path: "ImplicitUsings.cs")),
+        PlatformReferences(except: assembly),
+        new CSharpCompilationOptions(OutputKind.ConsoleApplication, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Disable));
+
     private static SemanticModel[] Create()
     {
-        IEnumerable<SyntaxTree> sources = Repository.Sources("src/Server").Select(file => Repository.Parse(file).SyntaxTree);
-        var compilation = CSharpCompilation.Create(
-            "Coordination.Server",
-            sources.Append(CSharpSyntaxTree.ParseText(ImplicitUsings, path: "ImplicitUsings.cs")),
-            PlatformReferences(except: "Coordination.Server"),
-            new CSharpCompilationOptions(OutputKind.ConsoleApplication, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Disable));
+        CSharpCompilation compilation = Compile("Coordination.Server", Repository.Sources("src/Server").Select(file => Repository.Parse(file).SyntaxTree));
         return [.. compilation.SyntaxTrees.Select(tree => compilation.GetSemanticModel(tree))];
     }
 }

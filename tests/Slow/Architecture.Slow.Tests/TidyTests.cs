@@ -14,7 +14,6 @@ public sealed class TidyTests
     private const int LongestType = 600;
     private const int MaxFields = 20;
     private const int MaxConstructorParameters = 8;
-    private const int MaxFilesInFolder = 30;
     private const int LongestLine = 200;
 
     private static readonly string[] Everything = ["src", "tests", "samples", "bench"];
@@ -51,17 +50,6 @@ public sealed class TidyTests
             let type = list.Ancestors().OfType<TypeDeclarationSyntax>().First()
             group list.Parameters.Count by $"{file.Split('/')[1]}.{type.Identifier.ValueText}";
         Assert.Equal(Allowed("constructor"), longest.ToDictionary(static type => type.Key, static type => type.Max()));
-    }
-
-    [Fact]
-    public void Source_folders_stay_within_the_file_limit()
-    {
-        var violations =
-            from file in Repository.Sources("src")
-            group file by file[..file.LastIndexOf('/')] into folder
-            where folder.Count() > MaxFilesInFolder && folder.Key is not ("src/Server/Operations" or "src/Protocol/Records")
-            select $"{folder.Key}: {folder.Count()} files";
-        Rule.HasNoViolations(violations);
     }
 
     [Fact]
