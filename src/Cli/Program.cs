@@ -1,3 +1,4 @@
+using Coordination.Cli.Shell;
 using Coordination.Server.Network;
 
 namespace Coordination.Cli;

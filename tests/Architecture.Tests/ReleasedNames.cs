@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Coordination.Cli;
+using Coordination.Cli.Shell;
 using Coordination.Server;
 using Coordination.Server.Admin;
 using Coordination.Server.Commands;

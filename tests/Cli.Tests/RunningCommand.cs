@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Coordination.Cli.Shell;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Tests;

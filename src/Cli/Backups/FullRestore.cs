@@ -1,3 +1,4 @@
+using Coordination.Cli.Ensembles;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Server.Operations;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Shell;
 
 namespace Coordination.Cli;
 

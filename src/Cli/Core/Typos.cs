@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Coordination.Cli.Shell;
 using Coordination.Recipes;
 
 namespace Coordination.Cli;

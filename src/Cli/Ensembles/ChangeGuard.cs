@@ -1,5 +1,4 @@
 using System.Net;
-using Coordination.Cli.Backups;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Doctor;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Coordination.Cli.Applications;
 using Coordination.Cli.Certificates;
-using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Doctor;

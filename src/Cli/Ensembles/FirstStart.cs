@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Cli.Certificates;
+using Coordination.Cli.Servers;
 
 namespace Coordination.Cli.Ensembles;
 

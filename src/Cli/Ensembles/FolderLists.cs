@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Cli.Certificates;
+using Coordination.Cli.Servers;
 using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Cli.Authorities;
 using Coordination.Cli.Certificates;
+using Coordination.Cli.Servers;
 using Coordination.Client;
 using Coordination.Protocol;
 

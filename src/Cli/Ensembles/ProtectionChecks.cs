@@ -1,5 +1,4 @@
 using Coordination.Cli.Applications;
-using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;

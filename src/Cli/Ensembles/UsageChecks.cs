@@ -1,4 +1,4 @@
-using Coordination.Cli.Znodes;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Doctor;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text;
 using Coordination.Cli.Applications;
-using Coordination.Cli.Znodes;
 using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 using Microsoft.Extensions.Configuration;

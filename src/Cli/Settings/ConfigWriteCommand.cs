@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;

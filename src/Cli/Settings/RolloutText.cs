@@ -1,4 +1,3 @@
-using Coordination.Cli.Znodes;
 using Coordination.Recipes;
 using Coordination.Recipes.Doctor;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Applications;
 
 namespace Coordination.Cli.Znodes;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Coordination.Cli.Znodes;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Recipes.Doctor;
 using Coordination.Server.Operations;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Shell;
 using static Coordination.Cli.Tests.Applications.SecuredServer;
 
 namespace Coordination.Cli.Tests.Applications;

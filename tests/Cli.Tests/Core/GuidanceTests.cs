@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Cli.Shell;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Core;

@@ -1,5 +1,6 @@
 using Coordination.Cli.Certificates;
 using Coordination.Cli.Ensembles;
+using Coordination.Cli.Servers;
 using Coordination.Protocol;
 using Coordination.Server.Configuration;
 using Coordination.Testing;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Coordination.Cli.Shell;
 using Coordination.Cli.Tests.Applications;
 using Coordination.Cli.Tests.Authorities;
 using Coordination.Cli.Tests.Ensembles;

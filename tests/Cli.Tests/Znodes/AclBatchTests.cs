@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
+using Coordination.Cli.Applications;
 using Coordination.Cli.Ensembles;
-using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;

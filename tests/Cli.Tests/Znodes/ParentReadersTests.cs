@@ -112,6 +112,6 @@ public sealed class ParentReadersTests
     {
         await using CoordinationClient ann =
             TestClient.Create(tool.Server.ConnectionString, static options => options.Credentials.Add(CoordinationCredential.Digest("ann", "p")));
-        return string.Join(',', (await ann.GetAclAsync(path)).Entries.Select(Cli.Znodes.AclText.Format));
+        return string.Join(',', (await ann.GetAclAsync(path)).Entries.Select(Cli.Applications.AclText.Format));
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Cli.Applications;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;

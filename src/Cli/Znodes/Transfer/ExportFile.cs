@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Coordination.Cli.Applications;
 using Coordination.Protocol;
 using Coordination.Recipes;
 
