@@ -39,6 +39,10 @@ internal abstract class CliCommand : Command
     /// <summary>The <c>--yes</c> option, if the command called <see cref="AddYesOption"/>.</summary>
     public Option<bool>? Yes { get; private set; }
 
+    /// <summary>Returns the words that start the command, such as <c>coordination config get</c>.</summary>
+    public static string FullName(Command command) =>
+        command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? $"{FullName(parent)} {command.Name}" : command.Name;
+
     /// <summary>Runs the command and returns one of <see cref="ExitCodes"/>. To fail with a message, throw <see cref="CliException"/>.</summary>
     public abstract Task<int> RunAsync(Invocation call, CancellationToken cancellationToken);
 

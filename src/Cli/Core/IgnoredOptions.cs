@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Coordination.Cli.Shell;
 
 namespace Coordination.Cli;
 
@@ -81,7 +80,7 @@ internal static class IgnoredOptions
 
     private static bool IssuesForPerson(Invocation call) => Is(call, "cert issue") && (Has(call, "--read-only") || Has(call, "--full"));
 
-    private static string NameOf(Invocation call) => Help.FullName(call.Parsed.CommandResult.Command);
+    private static string NameOf(Invocation call) => CliCommand.FullName(call.Parsed.CommandResult.Command);
 
     /// <summary>Whether the running command is one of these, or a subcommand of one.</summary>
     private static bool Is(Invocation call, params string[] commands) =>

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Coordination.Cli.Shell;
 using Coordination.Recipes;
 
 namespace Coordination.Cli;
@@ -33,8 +32,8 @@ internal static class Typos
                 return null;
 
             string? advice = Equivalent(group, token.Value) is { } known
-                ? $" Use '{Help.FullName(group)} {known}'."
-                : Suggest(token.Value, group.Subcommands.Select(static command => command.Name), $"{Help.FullName(group)} ");
+                ? $" Use '{CliCommand.FullName(group)} {known}'."
+                : Suggest(token.Value, group.Subcommands.Select(static command => command.Name), $"{CliCommand.FullName(group)} ");
             return group is CliCommand && advice is null ? null : $"Unknown command '{token.Value}'.{advice}";
         }
 

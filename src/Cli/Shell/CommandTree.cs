@@ -72,7 +72,7 @@ internal sealed class CommandTree
     public CliCommand Validate(ParseResult parsed, bool inShell)
     {
         Command command = parsed.CommandResult.Command;
-        string name = Help.FullName(command);
+        string name = CliCommand.FullName(command);
         string? problem = Typos.Describe(Root, parsed)
             ?? (parsed.UnmatchedTokens.Count > 0 ? "There are too many arguments. Quote a path or value that contains spaces."
             : parsed.Errors.Count > 0 ? string.Join(' ', parsed.Errors.Select(static error => error.Message).Distinct())

@@ -14,7 +14,7 @@ internal static class Help
     {
         Command command = parsed.CommandResult.Command;
         bool connects = command is not CliCommand { UsesConnection: false };
-        bool showsAll = command == tree.Root || FullName(command) == "coordination context add";
+        bool showsAll = command == tree.Root || CliCommand.FullName(command) == "coordination context add";
         foreach (Option option in tree.Connection.All)
             option.Hidden = !showsAll && !(connects && option.Name is ("--server" or "--context"));
 
@@ -48,10 +48,6 @@ internal static class Help
         output.Result(new { Version = ServerVersion.Full, Runtime = Environment.Version.ToString() }, ServerVersion.Full);
         return ExitCodes.Success;
     }
-
-    /// <summary>Returns the words that start the command, such as <c>coordination config get</c>.</summary>
-    public static string FullName(Command command) =>
-        command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? $"{FullName(parent)} {command.Name}" : command.Name;
 
     private static IEnumerable<string> ExamplesOf(Command command) =>
         command is CliCommand own ? own.Examples : command.Subcommands.SelectMany(static subcommand => ExamplesOf(subcommand).Take(1));

@@ -106,7 +106,7 @@ public sealed class MissingPathTests(MissingPathTests.Fixture fixture) : IClassF
                 .. option is null ? [] : (string[])[option.Name, "/data"],
             ];
             if (command is CliCommand { UsesConnection: true } && arguments.Contains("/data"))
-                found[Help.FullName(command)["coordination ".Length..]] = arguments;
+                found[CliCommand.FullName(command)["coordination ".Length..]] = arguments;
             foreach (Command child in command.Subcommands)
                 Visit(child, [.. command.Options.Where(static option => option.Recursive)]);
         }

@@ -6,7 +6,7 @@ namespace Coordination.Cli.Tests.Core;
 
 public sealed class CommandTreeTests
 {
-    public static TheoryData<string> Commands => [.. Descendants(new CommandTree().Root).OfType<CliCommand>().Select(Help.FullName)];
+    public static TheoryData<string> Commands => [.. Descendants(new CommandTree().Root).OfType<CliCommand>().Select(CliCommand.FullName)];
 
     [Theory]
     [MemberData(nameof(Commands))]
@@ -14,7 +14,7 @@ public sealed class CommandTreeTests
     {
         await using var tool = new TestTool();
         var tree = new CommandTree();
-        CliCommand command = Descendants(tree.Root).OfType<CliCommand>().Single(c => Help.FullName(c) == name);
+        CliCommand command = Descendants(tree.Root).OfType<CliCommand>().Single(c => CliCommand.FullName(c) == name);
 
         string help = (await tool.SucceedAsync([.. name.Split(' ').Skip(1), "--help"])).Output;
 
@@ -26,7 +26,7 @@ public sealed class CommandTreeTests
             Assert.Contains(example, help, StringComparison.Ordinal);
             IEnumerable<string> words = ShellWords.Split(example).Select(static word => word.Text);
             (ParseResult parsed, _) = tree.Parse(["--json", .. words.Skip(1).TakeWhile(static word => word is not ("|" or ">" or "<"))]);
-            Assert.StartsWith(name, Help.FullName(tree.Validate(parsed, inShell: false)), StringComparison.Ordinal);
+            Assert.StartsWith(name, CliCommand.FullName(tree.Validate(parsed, inShell: false)), StringComparison.Ordinal);
             Assert.True(tree.AsksForJson(parsed));
         }
     }

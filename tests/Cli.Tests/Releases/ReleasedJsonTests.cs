@@ -49,7 +49,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunAuthorityCommandsAsync();
 
         // The 'lock' command is exempt, because it prints only the output of the program that it runs.
-        string[] uncovered = [.. Commands(_tree.Root).OfType<CliCommand>().Except(_covered).Select(Help.FullName).Except(["coordination lock"])];
+        string[] uncovered = [.. Commands(_tree.Root).OfType<CliCommand>().Except(_covered).Select(CliCommand.FullName).Except(["coordination lock"])];
         Assert.True(uncovered.Length == 0, $"Run these commands in this test, so that the next release records them: {string.Join(", ", uncovered)}");
 
         if (ReleasedFiles.VersionToFreeze is { } version && ReleasedFiles.PathOf(version, Listing) is var file && !File.Exists(file))
@@ -62,7 +62,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         HashSet<string> present = [.. _fields, .. _fields.Select(static field => $"{field[..field.LastIndexOf(' ')]} {JsonValueKind.Null}")];
 
         // The step for a removed command covers its fields. ReleaseTests checks that step.
-        HashSet<string> sources = [StandardError, .. _covered.Select(Help.FullName)];
+        HashSet<string> sources = [StandardError, .. _covered.Select(CliCommand.FullName)];
         string[] released = [.. File.ReadLines(ReleasedFiles.PathOf(ReleasedFiles.Latest, Listing))
             .Where(field => sources.Contains(field.Split(':', '(')[0].TrimEnd()))];
         Assert.NotEmpty(released);
@@ -205,7 +205,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
     {
         Command command = _tree.Parse(line.Split(' ')).Parsed.CommandResult.Command;
         _covered.Add(command);
-        AddDocuments(Help.FullName(command), result.Output);
+        AddDocuments(CliCommand.FullName(command), result.Output);
 
         // Notes, warnings and errors have the same fields for all commands.
         AddDocuments(StandardError, result.Error);
