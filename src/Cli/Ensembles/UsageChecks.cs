@@ -14,12 +14,6 @@ internal static class UsageChecks
     /// <summary>The bytes of memory that a server counts for each znode, in addition to the znode's name and value.</summary>
     private const int ZnodeOverhead = 150;
 
-    /// <summary>The servers that are known to run without <c>enforceQuota</c>, or null if there are none.</summary>
-    public static string? NotEnforcing(EnsembleStatus status) =>
-        status.Servers.Where(static server => ServerReport.Setting(server, "enforceQuota") == false).ToArray() is [_, ..] servers
-            ? string.Join(", ", servers.Select(static server => server.Address))
-            : null;
-
     public static async Task AddQuotasAsync(
         List<Finding> findings, ICoordinationClient client, EnsembleStatus status, ProtectionChecks protection, ApplicationSurvey registry,
         CancellationToken cancellationToken)
@@ -59,7 +53,7 @@ internal static class UsageChecks
                where findings.Exists(finding => finding.Check == "quota" && finding.Subject == application.Name)
                select application.Root,
         ];
-        if (Paths(static quota => quota.IsHard) is { } hard && NotEnforcing(status) is { } servers)
+        if (Paths(static quota => quota.IsHard) is { } hard && QuotaStore.NotEnforcing(status) is { } servers)
         {
             findings.Add(new(Severity.Warning, "quota", $"Hard quotas are not enforced on {servers}: {hard}.",
                 "Set enforceQuota=true on every member."));

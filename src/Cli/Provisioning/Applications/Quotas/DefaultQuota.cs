@@ -1,4 +1,3 @@
-using Coordination.Cli.Ensembles;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Doctor;
@@ -27,7 +26,7 @@ internal static class DefaultQuota
     public static async Task<StoredQuota?> ApplyAsync(
         Invocation call, ICoordinationClient client, EnsembleStatus status, ZnodePath root, CancellationToken cancellationToken)
     {
-        if (UsageChecks.NotEnforcing(status) is { } servers)
+        if (QuotaStore.NotEnforcing(status) is { } servers)
         {
             call.Output.Note($"The application gets no default limit, because {servers} does not have enforceQuota=true.");
             return null;

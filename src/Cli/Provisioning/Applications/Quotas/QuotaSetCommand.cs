@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Coordination.Cli.Ensembles;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -102,7 +101,7 @@ internal sealed class QuotaSetCommand : QuotaCommand
     {
         TimeSpan timeout = (await call.Connection.CreateOptionsAsync(cancellationToken)).ConnectTimeout;
         EnsembleStatus status = await client.GetEnsembleStatusAsync(new() { Timeout = timeout, IncludeDiagnostics = true }, cancellationToken);
-        if (UsageChecks.NotEnforcing(status) is { } servers)
+        if (QuotaStore.NotEnforcing(status) is { } servers)
             call.Output.Warning($"The quota is not enforced on {servers}. Set enforceQuota=true on every member, and restart each.");
         else if (status.Servers.Any(static server => server.Diagnostics.Count == 0))
             call.Output.Note("The quota is enforced only if every member has enforceQuota=true. Not all servers report that setting.");

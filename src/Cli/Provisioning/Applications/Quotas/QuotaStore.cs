@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes.Doctor;
 using Coordination.Server.Operations;
 
 namespace Coordination.Cli.Applications;
@@ -41,6 +42,12 @@ internal sealed class QuotaStore(ICoordinationClient client)
         if (Array.Find(path.Value.Split('/'), static name => name is LimitsName or UsageName) is { } reserved)
             throw CliException.Usage($"{path} cannot have a quota, because the name {reserved} is reserved.");
     }
+
+    /// <summary>The servers that are known to run without <c>enforceQuota</c>, or null if there are none.</summary>
+    public static string? NotEnforcing(EnsembleStatus status) =>
+        status.Servers.Where(static server => ServerReport.Setting(server, "enforceQuota") == false).ToArray() is [_, ..] servers
+            ? string.Join(", ", servers.Select(static server => server.Address))
+            : null;
 
     public async Task<List<StoredQuota>> ReadAsync(CancellationToken cancellationToken)
     {
