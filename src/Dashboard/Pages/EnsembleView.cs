@@ -8,8 +8,6 @@ namespace Coordination.Dashboard;
 /// <summary>One sample of every server's status. The browser keeps the history for the plots.</summary>
 internal static class EnsembleView
 {
-    public static EnsembleStatusOptions Probe { get; } = new() { Timeout = TimeSpan.FromSeconds(2), IncludeDiagnostics = true };
-
     public static async Task<JsonObject?> ReadAsync(EnsembleSampler ensemble, CancellationToken cancellationToken)
     {
         EnsembleStatus status = await ensemble.ReadAsync(cancellationToken);

@@ -11,17 +11,19 @@ internal sealed class EnsembleSampler(ICoordinationClient client)
 
     private volatile Sample? _latest;
 
+    public static EnsembleStatusOptions Probe { get; } = new() { Timeout = TimeSpan.FromSeconds(2), IncludeDiagnostics = true };
+
     public async Task<EnsembleStatus> ReadAsync(CancellationToken cancellationToken)
     {
         if (_latest is { } known && Stopwatch.GetElapsedTime(known.TakenAt) < ReuseFor)
         {
-            EnsembleStatus current = await client.GetEnsembleStatusAsync(EnsembleView.Probe, cancellationToken);
+            EnsembleStatus current = await client.GetEnsembleStatusAsync(Probe, cancellationToken);
             if (Roles(current).SequenceEqual(Roles(known.Status)))
                 return current with { Servers = [.. current.Servers.Zip(known.Status.Servers, static (now, old) => now with { Metrics = old.Metrics })] };
         }
 
         EnsembleStatus status = await client.GetEnsembleStatusAsync(
-            new() { Timeout = EnsembleView.Probe.Timeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
+            new() { Timeout = Probe.Timeout, IncludeMetrics = true, IncludeDiagnostics = true }, cancellationToken);
 
         // Without its problem, a failed request would look like an empty reply.
         _latest = ServerChecks.Unmeasured(status) is [] ? new(status, Stopwatch.GetTimestamp()) : null;

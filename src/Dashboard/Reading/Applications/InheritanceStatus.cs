@@ -18,7 +18,7 @@ internal sealed class InheritanceStatus(ICoordinationClient client)
             return known;
 
         EnsembleStatus status = await client.GetEnsembleStatusAsync(
-            new() { Timeout = EnsembleView.Probe.Timeout, IncludeMetrics = true }, cancellationToken);
+            new() { Timeout = EnsembleSampler.Probe.Timeout, IncludeMetrics = true }, cancellationToken);
         string[] unanswered = [.. from server in status.Servers where (server.Problem ?? server.MetricsProblem) is not null select server.Address];
         return _latest = new(ServerChecks.NotConfirming(status, AclTree.IsInheritedOn), unanswered, Stopwatch.GetTimestamp());
     }
