@@ -16,6 +16,8 @@ public sealed class LayerTests
 
     [Theory]
     [InlineData("Recipes")]
+    [InlineData("Cli")]
+    [InlineData("Dashboard")]
     public void A_folder_uses_only_lower_layers(string project)
     {
         Dictionary<string, int> layers = (
