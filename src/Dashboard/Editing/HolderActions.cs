@@ -38,7 +38,7 @@ internal sealed class HolderActions(ZnodeReader reader, Func<LockDescription, bo
 
         // Curator requires the znode's data to be exactly the signal. This library also accepts the signal followed by the identity.
         bool keepsData = ReleaseRequest.IsOfThisLibrary(holder) || !ContenderName.IsProtected(znode.Path.Name);
-        ReadOnlyMemory<byte> data = keepsData ? ReleaseRequest.SignalBefore(znode.Data) : ReleaseRequest.Signal;
+        ReadOnlyMemory<byte> data = keepsData ? ReleaseSignal.Before(znode.Data) : ReleaseSignal.Bytes;
         try
         {
             await reader.Client.SetAsync(znode.Path, data, znode.Stat.Version, cancellationToken);

@@ -74,7 +74,7 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
 
     private static LockContender Describe(ContenderView view, int position)
     {
-        string text = ReleaseRequest.WithoutSignal(view.Text);
+        string text = ReleaseSignal.RemoveFrom(view.Text);
         (string identity, string? traceParent) = ContenderIdentity.Read(text, out string? application);
         var since = DateTimeOffset.FromUnixTimeMilliseconds(view.Stat.Ctime);
         return new LockContender(view.Path, identity, view.Stat.EphemeralOwner, since, position, view.Stat.Czxid)

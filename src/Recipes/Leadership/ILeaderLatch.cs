@@ -159,7 +159,7 @@ public sealed record LeadershipChange(LeadershipState State, LeaderTerm? Term = 
 public sealed record Participant(string Id, bool IsLeader, ZnodePath Path, DateTimeOffset Since)
 {
     internal static Participant Of(ZnodePath path, string data, in ZnodeStat stat, bool isLeader) =>
-        new(ReleaseRequest.WithoutSignal(data), isLeader, path, DateTimeOffset.FromUnixTimeMilliseconds(stat.Ctime));
+        new(ReleaseSignal.RemoveFrom(data), isLeader, path, DateTimeOffset.FromUnixTimeMilliseconds(stat.Ctime));
 }
 
 /// <summary>Describes the leader of an election at a point in time.</summary>

@@ -32,11 +32,6 @@ internal readonly record struct QueueArrival(Contender Contender, QueueView? Vie
 /// <param name="Unverified">The children that appear to block the contender, but may be nested locks and must be checked.</param>
 internal readonly record struct QueueView(ContenderPlace Place, string? First, long ChangedBy, IReadOnlyList<string> Unverified);
 
-/// <summary>
-/// A contender as reported by <c>InspectAsync</c> and <c>GetParticipantsAsync</c>. <c>Text</c> is its data, decoded as UTF-8.
-/// </summary>
-internal sealed record ContenderView(ZnodePath Path, string Text, ZnodeStat Stat, LockMode Mode, bool Holds);
-
 internal enum WaitOutcome
 {
     /// <summary>The contender is no longer blocked, and its znode belongs to the current session.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -11,10 +10,6 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class ReleaseRequest(RecipeContext context, Contender contender) : IDisposable
 {
-    private const string SignalText = "__REVOKE__";
-
-    public static readonly ReadOnlyMemory<byte> Signal = Encoding.UTF8.GetBytes(SignalText);
-
     private readonly CancellationTokenSource _asked = new();
     private readonly Lock _gate = new();
     private IDisposable? _watch;
@@ -42,12 +37,12 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     /// </summary>
     public static async Task<bool> SendAsync(ICoordinationClient client, ZnodePath holder, bool keepsData, CancellationToken cancellationToken)
     {
-        ReadOnlyMemory<byte> data = Signal;
+        ReadOnlyMemory<byte> data = ReleaseSignal.Bytes;
         if (keepsData)
         {
             if (await client.TryGetAsync(holder, cancellationToken) is not { } znode)
                 return false;
-            data = SignalBefore(znode.Data);
+            data = ReleaseSignal.Before(znode.Data);
         }
 
         try
@@ -67,14 +62,6 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     /// </summary>
     public static bool IsOfThisLibrary(LockContender holder) => !ContenderName.MayBeCurator(holder.Path.Name) || holder.Application is not null;
 
-    /// <summary>Returns a request that keeps the holder's data.</summary>
-    public static ReadOnlyMemory<byte> SignalBefore(ReadOnlyMemory<byte> data) =>
-        data.Span.StartsWith(Signal.Span) ? data : (byte[])[.. Signal.Span, (byte)' ', .. data.Span];
-
-    /// <summary>Returns a holder's own data, which is empty if a request has replaced it.</summary>
-    public static string WithoutSignal(string data) =>
-        data.StartsWith(SignalText, StringComparison.Ordinal) ? data[Math.Min(data.Length, SignalText.Length + 1)..] : data;
-
     /// <summary>Stops the watch without canceling the token.</summary>
     public void Dispose()
     {
@@ -90,7 +77,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         if (view.Current is not { } znode)
             return;
 
-        if (znode.Data.Span.StartsWith(Signal.Span))
+        if (znode.Data.Span.StartsWith(ReleaseSignal.Bytes.Span))
         {
             context.Logger.ReleaseRequested(contender.Path);
             ApplicationTokens.CancelWithoutWaiting(_asked, context.Logger.TokenCallbackThrew);

@@ -152,7 +152,7 @@ public sealed class WaitNotesTests : LockCallers
     {
         await using EmbeddedServer server = await StartEnforcingAsync();
         await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString);
-        await SetQuotaAsync(client, (3 * Plain.Length) + ReleaseRequest.Signal.Length + 1);
+        await SetQuotaAsync(client, (3 * Plain.Length) + ReleaseSignal.Bytes.Length + 1);
         IDistributedLockProvider locks = LocksOf(client);
         IDistributedLockHandle earlier = await HoldElsewhereAsync(LocksOf(client, new() { Identity = "x" }), "b");
         await using IDistributedLockHandle outer = await locks.CreateLock("a").AcquireAsync();

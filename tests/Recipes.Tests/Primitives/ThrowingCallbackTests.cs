@@ -114,7 +114,7 @@ public sealed class ThrowingCallbackTests : IAsyncLifetime
         await (cause switch
         {
             "end requested" => latch.RequestHandoverAsync().AsTask(),
-            "release requested" => client.SetAsync(handle.HolderPath!.Value, ReleaseRequest.Signal).AsTask(),
+            "release requested" => client.SetAsync(handle.HolderPath!.Value, ReleaseSignal.Bytes).AsTask(),
             "latch disposed" => latch.DisposeAsync().AsTask(),
             "session lost" => _server.ExpireSessionAsync(client.Session.Id).AsTask(),
             _ => caller.CancelAsync(),

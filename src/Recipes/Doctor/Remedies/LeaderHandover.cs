@@ -62,7 +62,7 @@ internal sealed class LeaderHandover(ICoordinationClient client, ZnodePath path,
         IsRequested = true;
         try
         {
-            await client.SetAsync(znode.Path, ReleaseRequest.SignalBefore(znode.Data), znode.Stat.Version, cancellationToken);
+            await client.SetAsync(znode.Path, ReleaseSignal.Before(znode.Data), znode.Stat.Version, cancellationToken);
         }
         catch (Exception e) when (e is OutcomeUnknownException or ZnodeNotFoundException or OperationCanceledException)
         {
