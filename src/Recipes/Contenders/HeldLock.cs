@@ -12,19 +12,20 @@ namespace Coordination.Recipes;
 /// <param name="Token">The zxid that created the holder's znode. It identifies the holder under any chroot.</param>
 internal readonly record struct HeldLock(ZnodePath Path, long Token)
 {
+    /// <summary>The most locks that a list names.</summary>
+    public const int MaxCount = 8;
+
     private const string Word = "_c_holds=";
     private const string Field = ";holds=";
     private const int MaxListLength = 700;
 
-    public static HeldLock Of(Hold hold) => new(hold.Queue.Path, hold.Contender.ZnodeCzxid);
-
     /// <summary>Lists the locks, newest first, without those that do not fit. Returns null if the list is empty.</summary>
-    public static string? Format(Hold[] holds)
+    public static string? Format(HeldLock[] holds)
     {
         StringBuilder? list = null;
         for (int i = holds.Length - 1; i >= 0; i--)
         {
-            (ZnodePath path, long token) = Of(holds[i]);
+            (ZnodePath path, long token) = holds[i];
             string entry = Invariant($"{Uri.EscapeDataString(path.Value).Replace("%2F", "/", StringComparison.Ordinal)}@{token}");
             if ((list?.Length ?? 0) + entry.Length < MaxListLength)
                 list = (list?.Append(',') ?? new()).Append(entry);
@@ -55,7 +56,7 @@ internal readonly record struct HeldLock(ZnodePath Path, long Token)
     /// <summary>Parses a list, and skips the entries that are not valid.</summary>
     public static IEnumerable<HeldLock> Parse(string? list)
     {
-        foreach (string entry in (list?.Split(',') ?? []).Take(LockTicket.MaxLocks))
+        foreach (string entry in (list?.Split(',') ?? []).Take(MaxCount))
         {
             if (entry.Split('@') is not [var escaped, var digits])
                 continue;

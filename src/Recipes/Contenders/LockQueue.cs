@@ -68,10 +68,6 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     internal static LockContender Describe(Znode holder) =>
         Describe(new(holder.Path, Encoding.UTF8.GetString(holder.Data.Span), holder.Stat, LockMode.Exclusive, Holds: true), position: 0);
 
-    /// <summary>Describes one of this client's waiters from memory, without its position and time.</summary>
-    internal static LockContender Describe(Contender waiter) =>
-        Describe(new Znode(waiter.Path, waiter.Data, default(ZnodeStat) with { Czxid = waiter.Czxid, EphemeralOwner = waiter.Owner }));
-
     private static LockContender Describe(ContenderView view, int position)
     {
         string text = ReleaseSignal.RemoveFrom(view.Text);

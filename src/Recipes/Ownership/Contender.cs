@@ -20,6 +20,10 @@ internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long 
 
     /// <summary>The zxid that created this znode. It differs from <see cref="Czxid"/> only after a downgrade.</summary>
     public long ZnodeCzxid { get; init; } = Czxid;
+
+    /// <summary>Describes this contender from memory, without its position and time.</summary>
+    public LockContender Describe() =>
+        LockContender.Describe(new Znode(Path, Data, default(ZnodeStat) with { Czxid = Czxid, EphemeralOwner = Owner }));
 }
 
 /// <summary>A newly created contender and its position. The position is null if the queue was not listed with the create.</summary>

@@ -59,6 +59,9 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public ContenderQueue Queue => _queue;
 
+    /// <summary>How a waiter's note names this lock.</summary>
+    public HeldLock AsHeldLock => new(_queue.Path, Contender.ZnodeCzxid);
+
     /// <summary>The holder's znode path, or null if names can be reused, in which case the path does not prove ownership.</summary>
     public ZnodePath? HolderPath => _queue.HasUnprefixedNames ? (ZnodePath?)null : Contender.Path;
 

@@ -10,7 +10,7 @@ namespace Coordination.Recipes;
 /// <remarks>The context also flows into work that the holder does not await, so a ticket is evidence for a warning, and for nothing more.</remarks>
 internal sealed class LockTicket : IDisposable
 {
-    public const int MaxLocks = 8;
+    public const int MaxLocks = HeldLock.MaxCount;
 
     // Never changed in place, because parallel tasks would see each other's locks.
     private static readonly AsyncLocal<LockTicket[]?> Flow = new();

@@ -48,7 +48,7 @@ internal sealed class DeadlockReport
     }
 
     private static LockCycle OfOneCaller(ContenderQueue queue, Contender waiter) =>
-        new([queue.Path], LockWait.Describe(LockContender.Describe(waiter), queue.Path, queue.Path), [waiter.Czxid]);
+        new([queue.Path], LockWait.Describe(waiter.Describe(), queue.Path, queue.Path), [waiter.Czxid]);
 
     private async Task<(LockCycle? Cycle, bool IsFinal)> SearchInTurnAsync(
         RecipeContext context, Contender waiter, Hold[] holds, TimeSpan limit, CancellationToken cancellationToken)

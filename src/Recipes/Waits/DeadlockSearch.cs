@@ -24,9 +24,9 @@ internal sealed class DeadlockSearch(ICoordinationClient client, Contender waite
 
     public async Task<LockCycle?> RunAsync(Hold[] holds, CancellationToken cancellationToken)
     {
-        LockContender caller = LockContender.Describe(waiter);
+        LockContender caller = waiter.Describe();
         foreach (Hold hold in holds)
-            Add(new(HeldLock.Of(hold), caller, Awaited: null, Previous: null));
+            Add(new(hold.AsHeldLock, caller, Awaited: null, Previous: null));
 
         while (_steps.TryDequeue(out Step? step, out _))
         {

@@ -42,7 +42,9 @@ internal sealed class WaitNote
     public static WaitNote? Start(RecipeContext context, ContenderQueue queue, QueueArrival arrival, WaitLimit limit)
     {
         Contender waiter = arrival.Contender;
-        if (arrival.View is { Place.Ahead: 0 } || limit.HasElapsed || HeldLock.Format(waiter.Ticket?.HeldBy(context.Client) ?? []) is not { } list)
+        if (arrival.View is { Place.Ahead: 0 } || limit.HasElapsed || waiter.Ticket?.HeldBy(context.Client) is not [_, ..] holds)
+            return null;
+        if (HeldLock.Format(Array.ConvertAll(holds, static hold => hold.AsHeldLock)) is not { } list)
             return null;
 
         var note = new WaitNote(context, waiter, list);
