@@ -16,7 +16,7 @@ public abstract class BindableOptions
     public IConfigurationSection? BindingMarker
     {
         get => null;
-        set => BoundSections = value is null ? BoundSections : [.. BoundSections, KeyReads.ParentOf(value.Path)];
+        set => BoundSections = value is null ? BoundSections : [.. BoundSections, ConfigurationPath.GetParentPath(value.Path) ?? ""];
     }
 
     /// <summary>The paths of those sections. .NET records them nowhere else.</summary>

@@ -6,8 +6,6 @@ using Coordination.Recipes;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -116,16 +114,6 @@ public static class CoordinationRecipesBuilderExtensions
 
     internal static bool Has<TService>(this IServiceCollection services, object key) =>
         services.Any(service => service.ServiceType == typeof(TService) && Equals(service.ServiceKey, key));
-
-    internal static RecipeContext Recipes(this IServiceProvider services, object? key) => services.OfClient<RecipeContext>(key);
-
-    /// <summary>Resolves a service by a client's key. Some containers throw on a keyed lookup with a null key.</summary>
-    internal static TService OfClient<TService>(this IServiceProvider services, object? key)
-        where TService : notnull => key is null ? services.GetRequiredService<TService>() : services.GetRequiredKeyedService<TService>(key);
-
-    /// <summary>Resolves the recipes' logger, which never throws.</summary>
-    internal static ILogger RecipesLog(this IServiceProvider services) => new ShieldedLogger(
-        ((services.GetService<IStartupServices>() ?? services).GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Recipes"));
 
     /// <summary>Registers the services that every recipe needs. This method is idempotent.</summary>
     internal static void AddRecipes(this ICoordinationBuilder builder)

@@ -19,7 +19,7 @@ internal sealed class JobApplications(RecipeContext context, JobStore store, str
     public void Check(IEnumerable<string> instances)
     {
         string[] others = [.. instances.Select(Of).OfType<string>().Except([_own], StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)];
-        string names = InstanceReport.Clean(Uri.UnescapeDataString(string.Join(", ", others)));
+        string names = PrintableText.Clean(Uri.UnescapeDataString(string.Join(", ", others)));
         Problem = others.Length == 0 ? null : $"The application '{names}' also has the job {store.Path}.";
         if (Problem is null)
             _health.Clear();

@@ -107,7 +107,7 @@ internal sealed class DotNetInternals(IServiceCollection registered, IServicePro
         code.Target?.GetType().GetFields().Select(captured => captured.GetValue(code.Target)).OfType<object>() ?? [];
 
     /// <summary>Every host validates a placeholder for its metrics, the client's options and those of the recipes, which are rarely bound.</summary>
-    private bool CanReadStoredValues(Type options) => options.Assembly == typeof(LockOptions).Assembly
+    private bool CanReadStoredValues(Type options) => options.Assembly == typeof(DotNetInternals).Assembly
         ? Has(typeof(IOptionsChangeTokenSource<>), options)
         : options.Name is not ("NoOpOptions" or nameof(Client.CoordinationOptions));
 

@@ -26,7 +26,6 @@ internal sealed record InstanceReport(
     public const int MaxChecked = 500;
     public const int MaxCauses = 10;
     private const int MaxCheckedLength = 200;
-    private const int MaxTextLength = 500;
 
     public IReadOnlyList<string?>? NotChecked { get; init; }
 
@@ -49,9 +48,8 @@ internal sealed record InstanceReport(
     /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
     public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
 
-    /// <summary>Shortens text and removes control characters, so that it is safe to store and to print.</summary>
-    public static string Clean(string text) =>
-        string.Concat(text.EnumerateRunes().Take(MaxTextLength).Select(static rune => System.Text.Rune.IsControl(rune) ? " " : rune.ToString()));
+    /// <inheritdoc cref="PrintableText.Clean"/>
+    public static string Clean(string text) => PrintableText.Clean(text);
 
     /// <summary>Limits the number and the length of warnings, so that they are safe to store and to print.</summary>
     public static ConfigurationWarning[] Clean(IEnumerable<ConfigurationWarning?>? warnings)

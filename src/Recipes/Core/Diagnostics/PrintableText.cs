@@ -7,6 +7,7 @@ namespace Coordination.Recipes;
 internal static class PrintableText
 {
     private const int MaxLength = 250;
+    private const int MaxCleanLength = 500;
 
     public static string Of(string text)
     {
@@ -20,4 +21,8 @@ internal static class PrintableText
 
         return printable.ToString();
     }
+
+    /// <summary>Shortens text and removes control characters, so that it is safe to store and to print.</summary>
+    public static string Clean(string text) =>
+        string.Concat(text.EnumerateRunes().Take(MaxCleanLength).Select(static rune => Rune.IsControl(rune) ? " " : rune.ToString()));
 }
