@@ -62,14 +62,14 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     });
 
     /// <summary>Ends the streak of an elected service if one leader lasts. Dispose the result before this instance leads again.</summary>
-    public IDisposable? WatchSuccessors(ILeaderLatch latch)
+    /// <param name="leaders">Emits whether there is a leader, each time that the leader changes.</param>
+    public IDisposable? WatchSuccessors(IObservable<bool> leaders)
     {
         if (StreakOf(Term) is not { } known)
             return null;
 
         ITimer timer = CreateRecoveryTimer(Term, known, Timeout.InfiniteTimeSpan);
-        IDisposable watch = latch.ObserveLeader().Subscribe(
-            view => Restart(view is { Leader: not null, Freshness: not Freshness.Suspended }), _ => Restart(hasLeader: false));
+        IDisposable watch = leaders.Subscribe(Restart, _ => Restart(hasLeader: false));
         return new CompositeDisposable(watch, timer);
 
         void Restart(bool hasLeader) => timer.Change(hasLeader ? known.Recovery : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -1,4 +1,5 @@
 using System.Reactive.Disposables;
+using System.Reactive.Linq;
 using Coordination.Client;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -172,7 +173,8 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
                 successors.Disposable = null;
                 await RunTermAsync(term, failures);
                 await term.DisposeAsync();
-                successors.Disposable = failures.WatchSuccessors(Latch);
+                successors.Disposable = failures.WatchSuccessors(
+                    Latch.ObserveLeader().Select(static view => view is { Leader: not null, Freshness: not Freshness.Suspended }));
                 await Task.Delay(_options.RestartDelay, _time, _stop.Token);
             }
         }

@@ -57,9 +57,6 @@ internal static partial class RecipeLog
     [LoggerMessage(3100, LogLevel.Information, "Became the leader of {Path} as {ParticipantId} with fencing token {FencingToken}.")]
     public static partial void TermBegan(this ILogger logger, ZnodePath path, string participantId, long fencingToken);
 
-    [LoggerMessage(3101, LogLevel.Information, "No longer the leader of {Path} as {ParticipantId} (state: {State}).")]
-    public static partial void TermEnded(this ILogger logger, ZnodePath path, string participantId, LeadershipState state);
-
     [LoggerMessage(3102, LogLevel.Warning, "Failed to join the election at {Path}. Retrying in {Delay}.")]
     public static partial void ElectionFailed(this ILogger logger, ZnodePath path, TimeSpan delay, Exception exception);
 
