@@ -107,7 +107,7 @@ internal sealed class RequestLocks : IRequestLocks
                     return LockProblem.Busy.Prepare(context.Response, $"The lock '{name}' is in use. Try again later.");
 
                 _held.Add(name, handle);
-                _scope?.Add(handle);
+                _scope?.Add(HoldHandle.HoldOf(handle));
                 Link(context, handle);
             }
         }

@@ -53,5 +53,5 @@ internal sealed class Acquirer(
         await started.ConfigureAwait(false)
             ?? throw new TimeoutException(OneLine(
                 Invariant($"Timed out after {(long)timeout.TotalMilliseconds} ms waiting for the {kind} '{name}'. ")
-                + (ticket?.Deadlock?.Message ?? "Another caller holds it or is ahead in the queue. Increase the timeout, or try again later.")));
+                + (ticket?.Deadlock ?? "Another caller holds it or is ahead in the queue. Increase the timeout, or try again later.")));
 }

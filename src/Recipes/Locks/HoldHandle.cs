@@ -42,6 +42,9 @@ internal abstract class HoldHandle(Hold hold, Type type, TimeSpan? maximumHoldTi
     public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
         Checked.CreateLinkedTokenSource(cancellationToken);
 
+    /// <summary>Returns null for a handle of an application's own provider.</summary>
+    public static Hold? HoldOf(IDistributedLockHandle handle) => (handle as HoldHandle)?.Hold;
+
     public void Dispose()
     {
         Volatile.Write(ref _disposed, 1);

@@ -159,7 +159,7 @@ public static class LockRunExtensions
             using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken)
                 ?? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handle.HandleLostToken);
             using var scope = LockScope.Enter(nameof(RunAsync));
-            scope.Add(handle);
+            scope.Add(HoldHandle.HoldOf(handle));
             try
             {
                 linked.Token.ThrowIfCancellationRequested();

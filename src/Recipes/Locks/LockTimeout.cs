@@ -48,8 +48,8 @@ internal static class LockTimeout
 
     public static LockTimeoutException Passed(string what, TimeSpan timeout, LockTicket? ticket, string? name = null)
     {
-        string cause = ticket?.Deadlock is { } cycle
-            ? $"{cycle.Message} See"
+        string cause = ticket?.Deadlock is { } deadlock
+            ? $"{deadlock} See"
             : "Another caller holds it. Increase the timeout, or call InspectAsync to list the holders. If it stays taken, see";
         return new($"{TimeoutText.After(timeout)} waiting for {what}. {cause} 'A lock is stuck' in docs/recipes/locks.md.", name);
     }

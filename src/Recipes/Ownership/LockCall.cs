@@ -59,37 +59,6 @@ internal sealed record LockCall(RecipeContext Context, ZnodePath Path, Acquisiti
             Span.Failed(failure);
     }
 
-    /// <summary>Acquires several locks or leases, one at a time. If it cannot acquire all of them, it releases those that it has.</summary>
-    public async Task<Hold[]?> GatherAsync(IEnumerable<HoldRequest> requests, IProgress<int>? position, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            List<Hold> holds = [];
-            bool complete = false;
-            try
-            {
-                foreach (HoldRequest request in requests)
-                {
-                    if (await request.AcquireAsync(this, position, cancellationToken) is not { } hold)
-                        return null;
-                    holds.Add(hold);
-                    Limit.Progressed();
-                }
-
-                // If one was lost partway, the caller would get fewer than it requested. Acquire all of them again.
-                complete = holds.TrueForAll(static hold => hold.IsHeld);
-                if (complete)
-                    return [.. holds];
-            }
-            finally
-            {
-                // Release in the background, because the timeout may have elapsed and the client may be disconnected.
-                if (!complete)
-                    holds.ForEach(static hold => _ = hold.DisposeAsync().AsTask());
-            }
-        }
-    }
-
     /// <summary>Records the call's entry in a local queue, which is asked for overtime when the timeout elapses.</summary>
     public void QueuedAs(LocalWaiter? waiter)
     {

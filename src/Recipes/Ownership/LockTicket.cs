@@ -25,8 +25,8 @@ internal sealed class LockTicket : IDisposable
     /// <summary>The ticket of the caller's most recent call.</summary>
     public static LockTicket? Latest => Flow.Value?[^1];
 
-    /// <summary>The cycle that the call was part of when its timeout ended, if one was found.</summary>
-    public LockCycle? Deadlock { get; set; }
+    /// <summary>The message about the cycle that the call was part of when its timeout ended, if one was found.</summary>
+    public string? Deadlock { get; set; }
 
     private bool IsLive => _outer is not null || !_own.IsEmpty;
 

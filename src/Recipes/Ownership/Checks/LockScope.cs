@@ -87,11 +87,12 @@ internal sealed class LockScope(object? holder, LockScope? outer) : IDisposable
             scope._acquired = hold;
     }
 
-    public void Add(IDistributedLockHandle handle)
+    /// <param name="hold">Null if an application's own handle hides it. See <see cref="Acquired"/>.</param>
+    public void Add(Hold? hold)
     {
         if (_hold is not null)
             _outer = new(_holder, _outer) { _hold = _hold };
-        _hold = (handle as HoldHandle)?.Hold ?? _acquired;
+        _hold = hold ?? _acquired;
         _acquired = null;
     }
 
