@@ -52,7 +52,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
                 return closedBy is not null;
 
             closedBy = stat.Czxid;
-            context.NestedBarriers.Check(path, stat);
+            NestedBarrierWarning.Check(context, path, stat);
             try
             {
                 return await context.Client.DeleteAsync(path, expectedVersion: null, options: null, cancellationToken);
@@ -77,7 +77,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
     {
         try
         {
-            context.NestedBarriers.Check(path, await context.Client.ExistsAsync(path, cancellationToken));
+            NestedBarrierWarning.Check(context, path, await context.Client.ExistsAsync(path, cancellationToken));
         }
         catch (CoordinationException)
         {
@@ -121,7 +121,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
         // A different czxid means that the barrier was opened and closed again. Even such a brief opening releases all waiters.
         bool IsStillClosed(ZnodeStat current)
         {
-            context.NestedBarriers.Check(path, current);
+            NestedBarrierWarning.Check(context, path, current);
             return current.Czxid == (closedBy ??= current.Czxid);
         }
     }

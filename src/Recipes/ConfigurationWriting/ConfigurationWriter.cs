@@ -78,7 +78,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     {
         ArgumentNullException.ThrowIfNull(client);
         await LeaveContext.Now();
-        if (ClientState.Of(client).ServerLacksWhoAmI)
+        if (PerClient<WhoAmISupport>.Of(client).IsMissing)
             return LocalUser;
 
         try
@@ -90,7 +90,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         }
         catch (ServerTooOldException)
         {
-            ClientState.Of(client).ServerLacksWhoAmI = true;
+            PerClient<WhoAmISupport>.Of(client).IsMissing = true;
             return LocalUser;
         }
     }

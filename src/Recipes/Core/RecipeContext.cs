@@ -19,6 +19,11 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     private static readonly ConditionalWeakTable<ICoordinationClient, RecipeContext> OfClients = [];
 
+    /// <summary>The client. A copy of the context with another client has that client's <see cref="Slots"/>.</summary>
+    public ICoordinationClient Client { get; init => (field, Slots) = (value, ClientSlots.Of(value)); } = Client;
+
+    public ClientSlots Slots { get; private init; } = ClientSlots.Of(Client);
+
     /// <summary>The default data of a lock's contender: the default identity and the application's name.</summary>
     public ContenderIdentity LockIdentity { get; private init; } = ProgramIdentity;
 
@@ -30,8 +35,6 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
     public ForeignChildReport ForeignChildren { get; } = new(Client, Logger, Time);
 
     public NameMapper Names { get; } = new(Logger);
-
-    public NestedBarrierWarning NestedBarriers { get; } = new(Logger);
 
     /// <summary>Creates a loop that logs its failures with the general event.</summary>
     public BackgroundLoop Loop(string subject) => new(Client, Time, subject, error => Logger.BackgroundWorkFailed(subject, error));

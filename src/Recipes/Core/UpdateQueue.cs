@@ -30,7 +30,7 @@ internal sealed class UpdateQueue
     /// <summary>Returns the batch of the path's newest update, if it has one. A call that joins it keeps the order of calls.</summary>
     public static object? LastBatch(ICoordinationClient client, ZnodePath path)
     {
-        Dictionary<ZnodePath, UpdateQueue> all = ClientState.Of(client).UpdateQueues;
+        Queues all = PerClient<Queues>.Of(client);
         lock (all)
             return all.GetValueOrDefault(path)?._lastBatch;
     }
@@ -45,7 +45,7 @@ internal sealed class UpdateQueue
     public static async Task<T> RunAsync<T>(
         ICoordinationClient client, ZnodePath path, object? batch, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
     {
-        Dictionary<ZnodePath, UpdateQueue> all = ClientState.Of(client).UpdateQueues;
+        Queues all = PerClient<Queues>.Of(client);
         UpdateQueue? queue;
         long arrival;
         lock (all)
@@ -116,4 +116,7 @@ internal sealed class UpdateQueue
             _gate.Release();
         }
     }
+
+    /// <summary>Lock it to use it.</summary>
+    private sealed class Queues : Dictionary<ZnodePath, UpdateQueue>;
 }

@@ -10,7 +10,7 @@ internal sealed class BackgroundWorkHealthCheck(ICoordinationClient client, IRea
     {
         string[] problems =
         [
-            .. ClientState.Of(client).FailureTrackers.Select(static entry => entry.Key.Describe()).OfType<FailureRecord>()
+            .. FailureTracker.OfClient(client).Select(static entry => entry.Key.Describe()).OfType<FailureRecord>()
                 .Select(Describe).Order(StringComparer.Ordinal),
         ];
         string[] failingJobs = [.. jobs.Select(static job => job.DescribeFailure()).OfType<string>()];

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reactive.Disposables;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -31,6 +32,9 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
     public event EventHandler? Failed;
 
     public ZnodePath Path => path;
+
+    /// <summary>Returns a client's running recipes whose work has been failing at some time, with their paths.</summary>
+    public static ConcurrentDictionary<FailureTracker, ZnodePath> OfClient(ICoordinationClient client) => PerClient<Trackers>.Of(client);
 
     public WorkRun Begin(string name, CancellationToken lost, CancellationToken endRequested) => new(context, this, name, lost, endRequested);
 
@@ -116,7 +120,7 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
             foreach (string name in _streaks.Keys.ToArray())
                 Forget(name);
             _reporter?.Complete();
-            ClientState.Of(context.Client).FailureTrackers.TryRemove(this, out _);
+            OfClient(context.Client).TryRemove(this, out _);
         }
     }
 
@@ -153,11 +157,13 @@ internal sealed class FailureTracker(RecipeContext context, string recipe, Znode
                 return;
 
             context.Metrics.FailingChanged(recipe, (after?.Reported is null ? 0 : 1) - (before?.Reported is null ? 0 : 1));
-            ClientState.Of(context.Client).FailureTrackers.TryAdd(this, path);
+            OfClient(context.Client).TryAdd(this, path);
             _reporter ??= FailureReporter.Start(context, path, Describe);
             _reporter.Wake();
         }
     }
+
+    private sealed class Trackers : ConcurrentDictionary<FailureTracker, ZnodePath>;
 
     private sealed record Streak(int Length, FailureEntry Latest, long FailedAt, bool HasOnlyRefusals = false)
     {

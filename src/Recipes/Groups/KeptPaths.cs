@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -12,9 +13,11 @@ internal static class KeptPaths
 {
     /// <summary>Reserves a path unless another handle has reserved it. Returns whether this handle has the reservation.</summary>
     public static bool TryTake(ICoordinationClient client, ZnodePath path, object handle) =>
-        ReferenceEquals(ClientState.Of(client).KeptPaths.GetOrAdd(path, handle), handle);
+        ReferenceEquals(PerClient<Handles>.Of(client).GetOrAdd(path, handle), handle);
 
     /// <summary>Releases a path for the next handle. Does nothing if this handle has not reserved it.</summary>
     public static void Release(ICoordinationClient client, ZnodePath path, object handle) =>
-        ClientState.Of(client).KeptPaths.TryRemove(new(path, handle));
+        PerClient<Handles>.Of(client).TryRemove(new(path, handle));
+
+    private sealed class Handles : ConcurrentDictionary<ZnodePath, object>;
 }

@@ -231,7 +231,7 @@ internal sealed class PersistentNode : IPersistentNode
         catch (Exception e) when (e is AuthenticationFailedException || !BackgroundLoop.IsClientClosed(e))
         {
             _stop.Token.ThrowIfCancellationRequested();
-            ClientState.Of(_context.Client).WriteFailed(e);
+            PerClient<QuotaRefusals>.Of(_context).WriteFailed(e);
             error = WithAdvice(e);
         }
 

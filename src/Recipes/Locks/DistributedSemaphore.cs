@@ -205,7 +205,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     private async Task<Hold[]?> TryOnceAsync(LockCall call, int count, CancellationToken cancellationToken)
     {
         using var permit = new Permit(_leases.Queue, count, cancellationToken);
-        if (!await ClientState.Of(_context.Client).Admission.AdmitAsync(call, permit))
+        if (!await PerClient<Admission>.Of(_context).AdmitAsync(call, permit))
             return null;
         Hold[]? leases = await GatherAsync(call, count, position: null, cancellationToken);
         permit.HasAcquired = leases is not null;

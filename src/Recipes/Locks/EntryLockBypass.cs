@@ -26,7 +26,7 @@ internal sealed class EntryLockBypass
     private readonly int _maxCount;
     private readonly Channel<bool> _signal = SignalChannel.Create();
 
-    // Guards _waiters. It is the same dictionary from ClientState that WaitAsync locks.
+    // Guards _waiters. It is the client's dictionary that WaitAsync locks.
     private readonly object _gate;
     private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
 
@@ -46,7 +46,7 @@ internal sealed class EntryLockBypass
         ICoordinationClient client, ZnodePath path, int maxCount, string name, CancellationToken cancellationToken)
     {
         var admitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Dictionary<(ZnodePath, int), EntryLockBypass> all = ClientState.Of(client).EntryLockBypasses;
+        Bypasses all = PerClient<Bypasses>.Of(client);
         EntryLockBypass? admission;
         bool isNew;
         lock (all)
@@ -174,4 +174,7 @@ internal sealed class EntryLockBypass
             return null;
         }
     }
+
+    /// <summary>Lock it to use it.</summary>
+    private sealed class Bypasses : Dictionary<(ZnodePath Path, int MaxCount), EntryLockBypass>;
 }

@@ -43,9 +43,10 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>Admits the call, enters the queue and waits. Returns null after the call's timeout.</summary>
     public async Task<Hold?> AcquireAsync(LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
-        var client = ClientState.Of(context.Client);
+        Admission admission = PerClient<Admission>.Of(context);
+        WaitNotes notes = PerClient<WaitNotes>.Of(context);
         using var permit = new Permit(Queue, Count: 1, cancellationToken);
-        if (!IsAdmitted && !await client.Admission.AdmitAsync(call, permit))
+        if (!IsAdmitted && !await admission.AdmitAsync(call, permit))
             return null;
         LockScope.WarnIfHeld(context, Queue);
         call.Span.BeginStep(Queue.Path);
@@ -57,11 +58,11 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         while (true)
         {
             QueueArrival arrival;
-            int notesStamp = client.WaitNotes.Stamp;
+            int notesStamp = notes.Stamp;
             try
             {
-                using IDisposable? space = needsSpace ? await client.WaitNotes.WithdrawAsync(context.Client, cancellationToken) : null;
-                using EntryWindow.Slot? slot = await client.Admission.TakeSlotAsync(call, permit);
+                using IDisposable? space = needsSpace ? await notes.WithdrawAsync(context.Client, cancellationToken) : null;
+                using EntryWindow.Slot? slot = await admission.TakeSlotAsync(call, permit);
                 if (slot is null)
                     return null;
                 using QueueEntrance entrance = Queue.Approach(DataOf(call));
@@ -79,7 +80,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 await Task.Delay(ShortestDelay * (1 << failures), context.Time, cancellationToken);
                 continue;
             }
-            catch (CoordinationException e) when (!needsSpace && client.WaitNotes.MayHaveDisplaced(e, notesStamp))
+            catch (CoordinationException e) when (!needsSpace && notes.MayHaveDisplaced(e, notesStamp))
             {
                 needsSpace = true;
                 continue;
@@ -99,7 +100,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             if (outcome == WaitOutcome.Canceled)
                 throw new OperationCanceledException(cancellationToken);
             if (outcome == WaitOutcome.Behind && holder is not null)
-                client.HolderReport.TimedOut(context, Queue, arrival.Contender, holder, call.Limit.Length);
+                PerClient<HolderReport>.Of(context).TimedOut(context, Queue, arrival.Contender, holder, call.Limit.Length);
             if (hold is not null || outcome == WaitOutcome.Behind)
             {
                 permit.HasAcquired = hold is not null;
@@ -150,7 +151,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
             // Search before the contender leaves the queue, because that ends the cycle.
             if (outcome == WaitOutcome.Behind && call is { Ticket: { } ticket, Limit.Length.Ticks: > 0 } && !IsInRush(contender, firstAtEntry))
-                ticket.Deadlock = await ClientState.Of(context.Client).Deadlocks.SearchAtTimeoutAsync(context, Queue, contender, cancellationToken);
+                ticket.Deadlock = await PerClient<DeadlockReport>.Of(context).SearchAtTimeoutAsync(context, Queue, contender, cancellationToken);
 
             // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
             if (sessionHold is not null)

@@ -35,7 +35,7 @@ internal sealed class Acquisition : IDisposable
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 
     // An election reports its own failures, and recovers as a follower without acquiring anything.
-    private LockDenials? Denials => _recipe == RecipeNames.Latch || !_context.ReportsDenials ? null : ClientState.Of(_context.Client).LockDenials;
+    private LockDenials? Denials => _recipe == RecipeNames.Latch || !_context.ReportsDenials ? null : PerClient<LockDenials>.Of(_context);
 
     /// <summary>Moves on to a lock. The span of a composite lock names the last of its locks that it had to wait for.</summary>
     public void BeginStep(ZnodePath path)
@@ -70,7 +70,7 @@ internal sealed class Acquisition : IDisposable
     public void Failed(Exception failure)
     {
         Denials?.Failed(_context, failure);
-        ClientState.Of(_context.Client).WriteFailed(failure);
+        PerClient<QuotaRefusals>.Of(_context).WriteFailed(failure);
     }
 
     /// <inheritdoc/>

@@ -51,7 +51,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
     public QueueEntrance Approach(ReadOnlyMemory<byte> data) => new(
         context, this, HasUnprefixedNames ? ContenderIdentity.Mark(data) : data,
-        rules.Places == 1 ? ClientState.Of(context.Client).LocalQueues.Enter(Path, Kind) : null);
+        rules.Places == 1 ? PerClient<LocalQueues>.Of(context).Enter(Path, Kind) : null);
 
     /// <summary>
     /// Waits until the contender becomes a holder or its znode is deleted. The wait continues after a lost connection, because the session

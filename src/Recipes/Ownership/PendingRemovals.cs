@@ -14,7 +14,7 @@ internal static class PendingRemovals
     /// <summary>Tracks a removal from a queue until it ends. The returned task has the removal's outcome.</summary>
     public static async Task NoteAsync(ICoordinationClient client, ZnodePath queue, Task removal)
     {
-        ConcurrentDictionary<Task, ZnodePath> removals = ClientState.Of(client).PendingRemovals;
+        Removals removals = PerClient<Removals>.Of(client);
         removals[removal] = queue;
         try
         {
@@ -30,11 +30,13 @@ internal static class PendingRemovals
     /// <exception cref="ConnectionUnavailableException">Removals are pending and the client cannot connect.</exception>
     public static async Task WaitAsync(ICoordinationClient client, ZnodePath queue, CancellationToken cancellationToken)
     {
-        Task[] removals = [.. ClientState.Of(client).PendingRemovals.Where(pair => pair.Value == queue).Select(static pair => pair.Key)];
+        Task[] removals = [.. PerClient<Removals>.Of(client).Where(pair => pair.Value == queue).Select(static pair => pair.Key)];
         if (removals.Length > 0)
             await client.ConnectAsync(cancellationToken);
         foreach (Task removal in removals)
             await removal.WaitAsync(client.Session.Lost).WaitAsync(cancellationToken).ConfigureAwait(RetryRules.NoThrow);
         cancellationToken.ThrowIfCancellationRequested();
     }
+
+    private sealed class Removals : ConcurrentDictionary<Task, ZnodePath>;
 }

@@ -62,7 +62,7 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
         {
-            ClientState.Of(client).WriteFailed(e);
+            PerClient<QuotaRefusals>.Of(client).WriteFailed(e);
 
             // Another member's child is enough.
             if (!await FreeAsync(client, assignment, cancellationToken))

@@ -48,14 +48,14 @@ internal sealed class LongWaitWatch : IDisposable
         _hasReported = true;
         if (Outlasts(_timeout, LockCycle.LongWait))
             Arm(Interval);
-        ClientState.Of(_context.Client).LongWaitReport.StillWaiting(_context, _queue, _waiter, Interval);
+        PerClient<LongWaitReport>.Of(_context).StillWaiting(_context, _queue, _waiter, Interval);
     }
 
     private async Task SearchAsync()
     {
         // Only the waiter whose note is the last of a cycle is sure to find it, so search again after a late note.
         bool isNoteLate = _note is { IsPostponed: true };
-        DeadlockReport deadlocks = ClientState.Of(_context.Client).Deadlocks;
+        DeadlockReport deadlocks = PerClient<DeadlockReport>.Of(_context);
         if (await deadlocks.SearchAsync(_context, _queue, _waiter, hasTimedOut: false, CancellationToken.None) is (null, var isFinal)
             && (!isFinal || isNoteLate))
         {

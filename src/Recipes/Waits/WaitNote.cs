@@ -28,7 +28,7 @@ internal sealed class WaitNote
 
     private WaitNote(RecipeContext context, Contender waiter, string list)
     {
-        (_client, _notes, _waiter, _list) = (context.Client, ClientState.Of(context.Client).WaitNotes, waiter, list);
+        (_client, _notes, _waiter, _list) = (context.Client, PerClient<WaitNotes>.Of(context), waiter, list);
         _timer = context.Time.CreateTimer(
             static note => _ = ((WaitNote)note!).WriteAsync(isNew: false), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }

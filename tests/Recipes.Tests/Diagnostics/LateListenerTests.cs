@@ -125,5 +125,5 @@ public sealed class LateListenerTests() : RecipeContract(new EmbeddedFixture())
     }
 
     private Task UntilFailingAsync(int count) => RecipeFixture.UntilAsync(
-        () => ClientState.Of(_one).FailureTrackers.Keys.Sum(static tracker => tracker.Describe()?.Count ?? 0) == count, $"{count} workers fail");
+        () => FailureTracker.OfClient(_one).Keys.Sum(static tracker => tracker.Describe()?.Count ?? 0) == count, $"{count} workers fail");
 }

@@ -66,7 +66,7 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
         await stop.CancelAsync();
         await running.WaitAsync(Hang.Limit);
 
-        int CountReports() => ClientState.Of(_one).FailureTrackers.Keys.Count(static tracker => tracker.Describe() is not null);
+        int CountReports() => FailureTracker.OfClient(_one).Keys.Count(static tracker => tracker.Describe() is not null);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public abstract class FailureReportContract(RecipeFixture fixture) : RecipeContr
             await Assert.ThrowsAsync<IOException>(() => tracker.Begin("moved", default, canceled).RunAsync(static () => throw new IOException()));
         }
 
-        Assert.Empty(ClientState.Of(_one).FailureTrackers);
+        Assert.Empty(FailureTracker.OfClient(_one));
         Assert.Null(await _one.ExistsAsync("/:config-status"));
     }
 

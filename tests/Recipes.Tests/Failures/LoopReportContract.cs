@@ -17,7 +17,7 @@ public abstract class LoopReportContract(RecipeFixture fixture) : RecipeContract
 
     private RecipeContext Context => new(_one, _log, RecipeMetrics.None, _time);
 
-    private bool IsFailing => ClientState.Of(_one).FailureTrackers.Keys.Any(static tracker => tracker.Describe() is not null);
+    private bool IsFailing => FailureTracker.OfClient(_one).Keys.Any(static tracker => tracker.Describe() is not null);
 
     [Fact]
     public async Task An_elected_loop_is_reported_without_its_message_until_it_reports_a_success()
@@ -76,7 +76,7 @@ public abstract class LoopReportContract(RecipeFixture fixture) : RecipeContract
         await term.DisposeAsync();
         Fail(term.ReportFailure, times: 3);
 
-        Assert.Empty(ClientState.Of(_one).FailureTrackers);
+        Assert.Empty(FailureTracker.OfClient(_one));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public abstract class LoopReportContract(RecipeFixture fixture) : RecipeContract
         await running.WaitAsync(Hang.Limit);
         Fail(owned.ReportFailure, times: 3);
 
-        Assert.Empty(ClientState.Of(_one).FailureTrackers);
+        Assert.Empty(FailureTracker.OfClient(_one));
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public abstract class LoopReportContract(RecipeFixture fixture) : RecipeContract
             term.ReportSuccess();
 
         Assert.Equal(0, (GC.GetAllocatedBytesForCurrentThread() - before) / 1_000_000);
-        Assert.Empty(ClientState.Of(_one).FailureTrackers);
+        Assert.Empty(FailureTracker.OfClient(_one));
         Assert.Null(await _one.ExistsAsync("/:config-status"));
     }
 

@@ -52,7 +52,7 @@ internal sealed class RequestLog : IAsyncDisposable
     /// <summary>Waits until each of <see cref="Client"/>'s callers at a path has received its znode and joined the client's queue.</summary>
     public Task UntilJoinedAsync(ZnodePath path, ContenderKind kind)
     {
-        LocalWaiter probe = ClientState.Of(Client).LocalQueues.Enter(path, kind);
+        LocalWaiter probe = PerClient<LocalQueues>.Of(Client).Enter(path, kind);
         probe.Leave();
         LocalQueue queue = probe.Queue;
         return Eventually.HoldsAsync(() => queue.Joined == queue.Users, () => $"{queue.Joined} of {queue.Users} callers have joined {path}.");

@@ -93,7 +93,7 @@ public sealed class RushTests : IAsyncLifetime
 
         Assert.InRange(_log.Requests.Count, 1, Callers / 3);
         Assert.InRange(_log.ResponseBytes / Callers, 0, 200);
-        Assert.Empty(ClientState.Of(_log.Client).Admission.Gates);
+        Assert.Empty(PerClient<Admission>.Of(_log.Client).Gates);
     }
 
     [Theory]
@@ -149,7 +149,7 @@ public sealed class RushTests : IAsyncLifetime
         created.SetResult();
 
         Assert.NotNull(await next.WaitAsync(Hang.Limit));
-        Assert.Empty(ClientState.Of(client).Admission.Gates);
+        Assert.Empty(PerClient<Admission>.Of(client).Gates);
 
         Task<IDistributedLockHandle?> AttemptAsync(CancellationToken token) => client.CreateLock("/free").TryAcquireAsync(TimeSpan.Zero, token).AsTask();
     }

@@ -22,7 +22,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         Channel<bool> wake = SignalChannel.Create();
-        using IDisposable refusals = ClientState.Of(context.Client).QuotaRefusals.Subscribe(_ => wake.Writer.TryWrite(true));
+        using IDisposable refusals = PerClient<QuotaRefusals>.Of(context).Subscribe(() => wake.Writer.TryWrite(true));
 
         // A failure needs no retry, because the next refusal wakes this loop again.
         await foreach (bool _ in wake.Reader.ReadAllAsync(stop))

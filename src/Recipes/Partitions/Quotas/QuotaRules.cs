@@ -33,7 +33,7 @@ internal sealed class QuotaRules(ICoordinationClient client, ZnodePath path, Ass
         // The space of the client's assignments may be enough to get under the limit.
         var full = new CoordinationException(
             ErrorCode.QuotaExceeded, "A byte quota is exceeded. Delete data, or raise the quota.", PartitionAssignment.PathOf(path));
-        ClientState.Of(client).WriteFailed(full);
+        PerClient<QuotaRefusals>.Of(client).WriteFailed(full);
         throw full;
     }
 
