@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Coordination.Recipes.Doctor;
 using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Recipes;

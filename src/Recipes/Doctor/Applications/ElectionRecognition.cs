@@ -1,6 +1,7 @@
 using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 
-namespace Coordination.Recipes.Inspection;
+namespace Coordination.Recipes.Doctor;
 
 /// <summary>Tells elections from locks. A selector has the znodes of a mutex, so only its path shows that it is an election.</summary>
 /// <param name="parents">The paths at or under which a mutex is an election, relative to any chroot.</param>
