@@ -28,6 +28,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>The limit that a request records with its work.</summary>
     public TimeSpan? MaximumHoldTime { get; init; }
 
+    private Admission Admission => PerClient<Admission>.Of(context);
+
     /// <summary>Runs a call that has this attempt as its only step.</summary>
     /// <param name="ticket">The record of an application's own call for a lock, or null.</param>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
@@ -43,10 +45,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <summary>Admits the call, enters the queue and waits. Returns null after the call's timeout.</summary>
     public async Task<Hold?> AcquireAsync(LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
-        Admission admission = PerClient<Admission>.Of(context);
         WaitNotes notes = PerClient<WaitNotes>.Of(context);
         using var permit = new Permit(Queue, Count: 1, cancellationToken);
-        if (!IsAdmitted && !await admission.AdmitAsync(call, permit))
+        if (!IsAdmitted && !await Admission.AdmitAsync(call, permit))
             return null;
         LockScope.WarnIfHeld(context, Queue);
         call.Span.BeginStep(Queue.Path);
@@ -62,13 +63,11 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             try
             {
                 using IDisposable? space = needsSpace ? await notes.WithdrawAsync(context.Client, cancellationToken) : null;
-                using EntryWindow.Slot? slot = await admission.TakeSlotAsync(call, permit);
-                if (slot is null)
+                if (await Admission.TakeSlotAsync(call, permit) is not { } slot)
                     return null;
-                using QueueEntrance entrance = Queue.Approach(DataOf(call));
-                ValueTask<Znode> creating = entrance.CreateAsync(cancellationToken);
-                slot.Sent();
-                arrival = entrance.Arrive(await creating, call);
+                using var entry = ContenderEntry.Begin(context, Queue, slot, call, identity, MaximumHoldTime);
+                Znode znode = await entry.CreateAsync(cancellationToken);
+                arrival = entry.Arrive(znode, call);
             }
             catch (ZnodeExistsException)
             {
@@ -111,9 +110,6 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             await Task.Delay(ShortestDelay, context.Time, cancellationToken);
         }
     }
-
-    private ReadOnlyMemory<byte> DataOf(LockCall call) =>
-        identity.Data(call.Span.Activity, identity.NamesWork ? LockScope.CurrentWork ?? WorkLabel.Current : null, call.Limit.Length, MaximumHoldTime);
 
     /// <summary>
     /// Returns the name of a holder that is to blame if it is still there after the timeout, or null. The holder of a semaphore's entry lock

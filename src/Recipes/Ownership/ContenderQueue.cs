@@ -48,10 +48,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         !place.IsPresent || !isOwned ? WaitOutcome.Gone : place.Ahead < places ? WaitOutcome.First : WaitOutcome.Behind;
 
     /// <summary>Announces a caller to the client's other callers, before it creates its znode.</summary>
-    /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
-    public QueueEntrance Approach(ReadOnlyMemory<byte> data) => new(
-        context, this, HasUnprefixedNames ? ContenderIdentity.Mark(data) : data,
-        rules.Places == 1 ? PerClient<LocalQueues>.Of(context).Enter(Path, Kind) : null);
+    /// <returns>Null for a semaphore's lease, which has no local queue.</returns>
+    public LocalWaiter? Approach() => rules.Places == 1 ? PerClient<LocalQueues>.Of(context).Enter(Path, Kind) : null;
 
     /// <summary>
     /// Waits until the contender becomes a holder or its znode is deleted. The wait continues after a lost connection, because the session

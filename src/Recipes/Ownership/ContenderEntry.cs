@@ -3,10 +3,33 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One caller's way into a <see cref="ContenderQueue"/>. Disposing it withdraws a caller that has not arrived.</summary>
+/// <summary>
+/// One create of a contender and its first listing. Disposing it frees its slot in the <see cref="EntryWindow"/>, and withdraws a caller
+/// that has not arrived. The caller awaits the create itself, because one more suspended method would slow every free lock.
+/// </summary>
+/// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
 /// <param name="waiter">The caller's entry in the client's local queue, or null for a semaphore's lease.</param>
-internal readonly struct QueueEntrance(RecipeContext context, ContenderQueue queue, ReadOnlyMemory<byte> data, LocalWaiter? waiter) : IDisposable
+internal readonly struct ContenderEntry(
+    RecipeContext context, ContenderQueue queue, EntryWindow.Slot slot, ReadOnlyMemory<byte> data, LocalWaiter? waiter) : IDisposable
 {
+    /// <summary>Takes over a slot, and announces the caller to the client's other callers.</summary>
+    /// <param name="maximumHoldTime">The limit that a request records with its work.</param>
+    public static ContenderEntry Begin(
+        RecipeContext context, ContenderQueue queue, EntryWindow.Slot slot, LockCall call, ContenderIdentity identity, TimeSpan? maximumHoldTime)
+    {
+        try
+        {
+            WorkMarker? work = identity.NamesWork ? LockScope.CurrentWork ?? WorkLabel.Current : null;
+            ReadOnlyMemory<byte> data = identity.Data(call.Span.Activity, work, call.Limit.Length, maximumHoldTime);
+            return new(context, queue, slot, queue.HasUnprefixedNames ? ContenderIdentity.Mark(data) : data, queue.Approach());
+        }
+        catch (Exception)
+        {
+            slot.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Creates the contender's znode. If the lock may be free, the queue is listed in the same round trip.</summary>
     public ValueTask<Znode> CreateAsync(CancellationToken cancellationToken)
     {
@@ -20,9 +43,11 @@ internal readonly struct QueueEntrance(RecipeContext context, ContenderQueue que
             ListSiblings = waiter?.ListsOnEntry ?? true,
         };
         ZnodePath unnumbered = queue.Path / (queue.NamePrefix + queue.Kind.BaseName);
-        return queue.HasUnprefixedNames
+        ValueTask<Znode> creating = queue.HasUnprefixedNames
             ? new(new UnprefixedContenders(context).CreateAsync(unnumbered, data, options, cancellationToken))
             : context.Client.CreateAsync(unnumbered, data, options, cancellationToken);
+        slot.Sent();
+        return creating;
     }
 
     /// <summary>Returns the new znode's contender, and the queue if it was listed.</summary>
@@ -47,5 +72,6 @@ internal readonly struct QueueEntrance(RecipeContext context, ContenderQueue que
     {
         if (waiter is { Contender: null })
             waiter.Leave();
+        slot.Dispose();
     }
 }
