@@ -2,7 +2,6 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Doctor;
-using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 

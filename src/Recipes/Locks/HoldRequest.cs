@@ -94,12 +94,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             }
 
             (failures, needsSpace) = (0, false);
-            string? holder = HolderAtEntry(arrival, call);
             (Hold? hold, WaitOutcome outcome) = await WaitAsync(arrival, reservation, call, position, cancellationToken);
             if (outcome == WaitOutcome.Canceled)
                 throw new OperationCanceledException(cancellationToken);
-            if (outcome == WaitOutcome.Behind && holder is not null)
-                PerClient<HolderReport>.Of(context).TimedOut(context, Queue, arrival.Contender, holder, call.Limit.Length);
             if (hold is not null || outcome == WaitOutcome.Behind)
             {
                 permit.HasAcquired = hold is not null;
@@ -111,14 +108,6 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         }
     }
 
-    /// <summary>
-    /// Returns the name of a holder that is to blame if it is still there after the timeout, or null. The holder of a semaphore's entry lock
-    /// is only another waiter.
-    /// </summary>
-    private string? HolderAtEntry(QueueArrival arrival, LockCall call) => recipe == RecipeNames.SemaphoreEntryLock || !call.Limit.IsEarly
-        ? null
-        : arrival.View?.First ?? arrival.Contender.Waiter?.Queue.First;
-
     /// <summary>Waits until the contender holds, times out, is canceled or is gone. Unless it holds, its znode is deleted.</summary>
     private async ValueTask<(Hold? Hold, WaitOutcome Outcome)> WaitAsync(
         QueueArrival arrival, ISessionReservation reservation, LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
@@ -126,14 +115,12 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         call.HasEntered = true;
         Entered?.Invoke();
         Contender contender = arrival.Contender;
-        string? firstAtEntry = contender.Waiter?.Queue.First;
         Hold? hold = null;
         IDisposable? sessionHold = null;
-        WaitNote? note = null;
+        var reports = new WaitReports(context, Queue, contender, call);
         try
         {
-            note = identity.NamesWork ? WaitNote.Start(context, Queue, arrival, call.Limit) : null;
-            using LongWaitWatch? watch = LongWaitWatch.Start(context, Queue, arrival, note, call.Limit.Length);
+            reports.Start(arrival, recipe, identity);
             WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
                 ? Queue.WaitUntilFirstAsync(arrival, call.Limit, call.Span, cancellationToken)
                 : WaitWithSideWorkAsync(arrival, call, position, cancellationToken));
@@ -145,9 +132,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), call.Limit, call.Span, cancellationToken);
             }
 
-            // Search before the contender leaves the queue, because that ends the cycle.
-            if (outcome == WaitOutcome.Behind && call is { Ticket: { } ticket, Limit.Length.Ticks: > 0 } && !IsInRush(contender, firstAtEntry))
-                ticket.Deadlock = await PerClient<DeadlockReport>.Of(context).SearchAtTimeoutAsync(context, Queue, contender, cancellationToken);
+            if (outcome == WaitOutcome.Behind)
+                await reports.TimedOutAsync(cancellationToken);
 
             // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
             if (sessionHold is not null)
@@ -164,13 +150,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 sessionHold?.Dispose();
             }
 
-            note?.End(hold);
+            reports.End(hold);
         }
     }
-
-    /// <summary>A crowded lock that keeps changing hands explains a timeout, and a search would only keep it from the next waiter.</summary>
-    private static bool IsInRush(Contender contender, string? firstAtEntry) =>
-        contender.Waiter?.Queue is { Users: > SearchBudget.MaxCallers } local && firstAtEntry is not null && local.First != firstAtEntry;
 
     private async Task ConfirmAsync(ISessionReservation reservation, WaitLimit limit, CancellationToken cancellationToken)
     {

@@ -20,10 +20,6 @@ internal sealed class DeadlockReport
     private readonly WarningPace _warnings = new();
     private (LockCycle? Cycle, long FoundAt) _latest;
 
-    public async ValueTask<string?> SearchAtTimeoutAsync(
-        RecipeContext context, ContenderQueue queue, Contender waiter, CancellationToken cancellationToken) =>
-        (await SearchAsync(context, queue, waiter, hasTimedOut: true, cancellationToken)).Cycle?.Message;
-
     /// <summary>Looks briefly for a cycle through a waiter, and logs it. Never fails.</summary>
     /// <returns>The cycle, if there is one, and whether the answer is final. It is not if the search was skipped or interrupted.</returns>
     public async ValueTask<(LockCycle? Cycle, bool IsFinal)> SearchAsync(
