@@ -3,7 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>The one <typeparamref name="T"/> that all recipes of a client share. It is created on first use, and lives as long as the client.</summary>
+/// <summary>The one <typeparamref name="T"/> that a client's recipes share. It lives as long as the client.</summary>
 /// <typeparam name="T">A type that only its owner defines, so never a plain collection.</typeparam>
 internal static class PerClient<T>
     where T : class, new()

@@ -114,10 +114,9 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     {
         call.HasEntered = true;
         Entered?.Invoke();
-        Contender contender = arrival.Contender;
         Hold? hold = null;
         IDisposable? sessionHold = null;
-        var reports = new WaitReports(context, Queue, contender, call);
+        var reports = new WaitReports(context, Queue, arrival.Contender, call);
         try
         {
             reports.Start(arrival, recipe, identity);
@@ -129,7 +128,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 // A quorum must confirm that the session is alive before the lock is granted. That can take long during an outage, so
                 // check afterward that the contender's znode still exists.
                 await ConfirmAsync(reservation, call.Limit, cancellationToken);
-                outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), call.Limit, call.Span, cancellationToken);
+                outcome = await Queue.WaitUntilFirstAsync(arrival with { View = null }, call.Limit, call.Span, cancellationToken);
             }
 
             if (outcome == WaitOutcome.Behind)
@@ -137,7 +136,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
             // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
             if (sessionHold is not null)
-                hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
+                hold = Hold.TryBegin(context, Queue, arrival.Contender, policy, recipe, sessionHold);
             if (hold is not null)
                 LockScope.Acquired(hold);
             return (hold, outcome);
@@ -146,7 +145,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         {
             if (hold is null)
             {
-                Queue.Abandon(contender);
+                Queue.Abandon(arrival.Contender);
                 sessionHold?.Dispose();
             }
 

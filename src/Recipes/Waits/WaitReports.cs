@@ -30,7 +30,7 @@ internal struct WaitReports(RecipeContext context, ContenderQueue queue, Contend
         _watch = LongWaitWatch.Start(context, queue, arrival, _note, call.Limit.Length);
     }
 
-    /// <summary>Records a timeout, and searches for a deadlock. Await it before the contender leaves the queue, because that ends the cycle.</summary>
+    /// <summary>Records a timeout, and searches for a deadlock. Await it before the contender leaves, because that ends the cycle.</summary>
     public Task TimedOutAsync(CancellationToken cancellationToken)
     {
         // This method is not async, because it would then change a copy of the struct.
