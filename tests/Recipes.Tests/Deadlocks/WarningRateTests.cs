@@ -28,7 +28,15 @@ public sealed class WarningRateTests : LockCallers
     public async Task A_real_deadlock_beside_a_dispatcher_is_logged(bool timesOut)
     {
         await DispatchAsync();
-        await StartRingAsync(timesOut ? Attempt * 2.5 : null, (One, "a"), (One, "b"));
+        Task[] ring = await StartRingAsync(timesOut ? Attempt * 2.5 : null, (One, "a"), (One, "b"));
+        if (timesOut)
+        {
+            for (int i = 0; i < 3; i++)
+                await DispatchAsync();
+
+            // The search at the timeout has a short time limit, so the clock must stand still until it has ended.
+            Assert.Contains("Possible deadlock", await TimeoutOfAsync(ring[0]), StringComparison.Ordinal);
+        }
 
         while (!Array.Exists(Warnings, static warning => warning.Contains("holds /locks/a and waits for /locks/b", StringComparison.Ordinal)))
         {
