@@ -13,9 +13,10 @@ internal static class ClientCommand
         Option<double> seconds = CommonOptions.Seconds(2);
         Option<bool> markdown = CommonOptions.Markdown();
         Option<bool> quick = CommonOptions.Quick(markdown);
+        var only = new Option<string>("--only") { Description = "Run only workloads whose names contain this.", DefaultValueFactory = _ => "" };
         var command = new Command("client", "Compare the SDK with Curator and the Java client.")
         {
-            runs, seconds, quick, markdown,
+            runs, seconds, only, quick, markdown,
         };
         command.SetAction(arguments =>
         {
@@ -31,7 +32,10 @@ internal static class ClientCommand
             var settings = new ClientSettings(
                 isQuick ? 1 : arguments.GetValue(runs),
                 TimeSpan.FromSeconds(isQuick ? 0.2 : arguments.GetValue(seconds)),
-                isQuick ? TimeSpan.Zero : TimeSpan.FromSeconds(20));
+                isQuick ? TimeSpan.Zero : TimeSpan.FromSeconds(20),
+                [.. ClientWorkload.All
+                    .Where(work => work.Name.Contains(arguments.GetValue(only)!, StringComparison.Ordinal))
+                    .Select(work => isQuick ? work.Brief : work)]);
             Run(settings, arguments.GetValue(markdown));
         });
         return command;

@@ -54,8 +54,8 @@ internal sealed class ClientProcess : IDisposable
     }
 
     /// <summary>Runs one workload. Opening and closing the sessions is not measured.</summary>
-    /// <param name="work"><c>lock</c>, <c>release</c> or <c>get</c>.</param>
-    /// <param name="count">The number of lock contenders or, for <c>get</c>, the number of requests in flight.</param>
+    /// <param name="work"><c>lock</c>, <c>release</c>, <c>get</c> or <c>queue</c>.</param>
+    /// <param name="count">The number of lock contenders, of requests in flight or of queued items.</param>
     public ClientSample Drive(string work, IPEndPoint server, int count, TimeSpan duration)
     {
         NotifyAll(string.Create(CultureInfo.InvariantCulture, $"{work} {server} {count} {duration.TotalSeconds}"));

@@ -4,7 +4,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Clients;
 
-internal sealed record ClientSettings(int Runs, TimeSpan Duration, TimeSpan WarmUp);
+internal sealed record ClientSettings(int Runs, TimeSpan Duration, TimeSpan WarmUp, ClientWorkload[] Workloads);
 
 /// <summary>Runs every workload on both clients in turn.</summary>
 internal sealed class ClientRun(ClientSettings settings)
@@ -22,7 +22,7 @@ internal sealed class ClientRun(ClientSettings settings)
             using ServerProcess apache = KnownServers.Apache();
             using ClientProcess coordination = ClientProcess.Coordination();
             using ClientProcess java = ClientProcess.Java(classes);
-            foreach (ClientWorkload work in ClientWorkload.All)
+            foreach (ClientWorkload work in settings.Workloads)
             {
                 foreach (ClientProcess client in (ClientProcess[])[coordination, java])
                     WarmUp(client, work, work.OnApache ? apache : coordinationServer);
@@ -31,7 +31,7 @@ internal sealed class ClientRun(ClientSettings settings)
             for (int run = 1; run <= settings.Runs; run++)
             {
                 Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"run {run} of {settings.Runs}"));
-                foreach (ClientWorkload work in ClientWorkload.All)
+                foreach (ClientWorkload work in settings.Workloads)
                     Each(run % 2 == 0 ? [java, coordination] : [coordination, java], work, work.OnApache ? apache : coordinationServer);
             }
         }
@@ -40,7 +40,7 @@ internal sealed class ClientRun(ClientSettings settings)
             Directory.Delete(classes, recursive: true);
         }
 
-        return [.. ClientWorkload.All.SelectMany(Rows)];
+        return [.. settings.Workloads.SelectMany(Rows)];
     }
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class ClientRun(ClientSettings settings)
     {
         int drives = settings.WarmUp > TimeSpan.Zero ? WarmUpDrives : 1;
         for (int i = 0; i < drives; i++)
-            client.Drive(work.Order, server.EndPoint, work.Count, settings.WarmUp / drives);
+            client.Drive(work.Order, server.EndPoint, work.Brief.Count, settings.WarmUp / drives);
     }
 
     private void Each(ClientProcess[] clients, ClientWorkload work, ServerProcess server)

@@ -11,6 +11,7 @@ internal static class SdkClientProgram
 {
     private const int ValueSize = 100;
     private static readonly ZnodePath LockPath = "/bench/ours";
+    private static readonly ZnodePath QueuePath = "/bench/our-queue";
     private static readonly ZnodePath ReadPath = "/client-get";
 
     /// <summary>Runs commands until standard input ends.</summary>
@@ -21,9 +22,12 @@ internal static class SdkClientProgram
             string[] order = line.Split(' ');
             int count = int.Parse(order[2], CultureInfo.InvariantCulture);
             var duration = TimeSpan.FromSeconds(double.Parse(order[3], CultureInfo.InvariantCulture));
-            await (order[0] == "get"
-                ? GetAsync(order[1], count, duration)
-                : LockAsync(order[1], count, duration, waitsForRelease: order[0] == "lock"));
+            await (order[0] switch
+            {
+                "get" => GetAsync(order[1], count, duration),
+                "queue" => DrainAsync(order[1], count),
+                _ => LockAsync(order[1], count, duration, waitsForRelease: order[0] == "lock"),
+            });
             Console.WriteLine("closed");
         }
 
@@ -93,6 +97,37 @@ internal static class SdkClientProgram
         }
         while (Stopwatch.GetElapsedTime(began) < duration);
         return responses;
+    }
+
+    /// <summary>Measures until the handler has seen one further item, because every item before it has then been completed.</summary>
+    private static async Task DrainAsync(string address, int items)
+    {
+        await using CoordinationClient client = CoordinationClient.Create(address);
+        IDistributedQueue queue = client.CreateQueue(QueuePath);
+        await Parallel.ForAsync(0, items + 1, new ParallelOptions { MaxDegreeOfParallelism = 100 }, (_, token) => queue.PutAsync(new byte[ValueSize], token));
+        await ReadyAsync();
+
+        int seen = 0;
+        TaskCompletionSource<TimeSpan> drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using CancellationTokenSource stopping = new();
+        long allocated = GC.GetTotalAllocatedBytes(precise: true);
+        long began = Stopwatch.GetTimestamp();
+        Task consumer = queue.ProcessAsync(
+            async (item, token) =>
+            {
+                if (seen++ < items)
+                    return;
+                TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
+                await item.CompleteAsync(token);
+                drained.SetResult(elapsed);
+            },
+            stopping.Token);
+        await await Task.WhenAny(consumer, drained.Task);
+        await ReportAsync(items, await drained.Task, p99: 0, GC.GetTotalAllocatedBytes(precise: true) - allocated);
+        await stopping.CancelAsync();
+        await consumer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (await queue.CountAsync() != 0)
+            throw new InvalidOperationException($"{QueuePath} still has items.");
     }
 
     private static async Task ReadyAsync()

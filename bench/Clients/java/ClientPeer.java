@@ -6,10 +6,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
+import org.apache.curator.framework.recipes.queue.DistributedQueue;
+import org.apache.curator.framework.recipes.queue.QueueBuilder;
+import org.apache.curator.framework.recipes.queue.QueueConsumer;
+import org.apache.curator.framework.recipes.queue.QueueSerializer;
+import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.AsyncCallback;
 import org.apache.zookeeper.CreateMode;
@@ -20,22 +26,23 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * The Java client process of the client benchmark. The command "lock|get address count seconds" opens the sessions and prints "ready".
+ * The Java client process of the client benchmark. The command "lock|get|queue address count seconds" opens the sessions and prints "ready".
  * An empty line runs the workload and prints its results. A second empty line closes the sessions and prints "closed".
  */
 public final class ClientPeer {
     private static final BufferedReader INPUT = new BufferedReader(new InputStreamReader(System.in));
     private static final int VALUE_SIZE = 100;
+    private static final String QUEUE = "/bench/curator-queue";
 
     public static void main(String[] args) throws Exception {
         for (String line = INPUT.readLine(); line != null; line = INPUT.readLine()) {
             String[] order = line.split(" ");
             int count = Integer.parseInt(order[2]);
             long nanoseconds = (long) (Double.parseDouble(order[3]) * 1e9);
-            if (!order[0].equals("get")) {
-                lock(order[1], count, nanoseconds);
-            } else {
-                get(order[1], count, nanoseconds);
+            switch (order[0]) {
+                case "get" -> get(order[1], count, nanoseconds);
+                case "queue" -> drain(order[1], count);
+                default -> lock(order[1], count, nanoseconds);
             }
             tell("closed");
         }
@@ -108,6 +115,35 @@ public final class ClientPeer {
         client.close();
     }
 
+    /** Measures until the consumer has seen one further item, because every item before it has then been deleted. */
+    private static void drain(String address, int items) throws Exception {
+        try (CuratorFramework client = CuratorFrameworkFactory.newClient(address, 20_000, 10_000, new RetryOneTime(500))) {
+            client.start();
+            try (DistributedQueue<byte[]> producer = QueueBuilder.builder(client, null, new Bytes(), QUEUE).buildQueue()) {
+                producer.start();
+                for (int i = 0; i <= items; i++) {
+                    producer.put(new byte[VALUE_SIZE]);
+                }
+                producer.flushPuts(1, TimeUnit.MINUTES);
+            }
+            tell("ready");
+            INPUT.readLine();
+
+            Consumer consumer = new Consumer(new CountDownLatch(items + 1));
+            long allocated = allocated();
+            long began = System.nanoTime();
+            try (DistributedQueue<byte[]> queue = QueueBuilder.builder(client, consumer, new Bytes(), QUEUE).lockPath(QUEUE + "-locks").buildQueue()) {
+                queue.start();
+                consumer.left().await();
+                tell(items + " " + (System.nanoTime() - began) + " 0 " + (allocated() - allocated));
+                INPUT.readLine();
+                while (!client.getChildren().forPath(QUEUE).isEmpty()) {
+                    Thread.onSpinWait();
+                }
+            }
+        }
+    }
+
     private static long allocated() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         return Arrays.stream(threads.getThreadAllocatedBytes(threads.getAllThreadIds())).filter(bytes -> bytes > 0).sum();
@@ -116,6 +152,29 @@ public final class ClientPeer {
     private static void tell(String line) {
         System.out.println(line);
         System.out.flush();
+    }
+
+    private record Bytes() implements QueueSerializer<byte[]> {
+        @Override
+        public byte[] serialize(byte[] item) {
+            return item;
+        }
+
+        @Override
+        public byte[] deserialize(byte[] bytes) {
+            return bytes;
+        }
+    }
+
+    private record Consumer(CountDownLatch left) implements QueueConsumer<byte[]> {
+        @Override
+        public void consumeMessage(byte[] item) {
+            left.countDown();
+        }
+
+        @Override
+        public void stateChanged(CuratorFramework client, ConnectionState state) {
+        }
     }
 
     /** One contender with a session of its own. */
