@@ -15,18 +15,13 @@ internal sealed record MemberKinds
     /// <summary>A bit mask, by server id, of the servers that use Apache ZooKeeper's protocol.</summary>
     public int Apache { get; init; }
 
-    /// <summary>A bit mask, by server id, of the servers that have only the features of release 0.1.0.</summary>
-    public int Released { get; init; }
+    public bool AreAllCurrent => Apache == 0;
 
-    public bool AreAllCurrent => (Apache | Released) == 0;
-
-    /// <summary>Whether a server runs the current version, rather than Apache ZooKeeper or release 0.1.0.</summary>
-    public bool IsCurrent(long sid) => ((Apache | Released) >> (int)sid & 1) == 0;
+    /// <summary>Whether a server runs Coordination rather than Apache ZooKeeper.</summary>
+    public bool IsCurrent(long sid) => (Apache >> (int)sid & 1) == 0;
 
     /// <summary>The protocol version that a server announces.</summary>
-    public int VersionOf(long sid) => IsCurrent(sid) ? LearnerInfo.ExtendedVersion
-        : (Apache >> (int)sid & 1) == 1 ? LearnerInfo.ApacheVersion
-        : LearnerInfo.OwnVersion;
+    public int VersionOf(long sid) => IsCurrent(sid) ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion;
 
     /// <summary>Adds the quorum groups and vote weights to a configuration.</summary>
     public QuorumConfiguration Weigh(QuorumConfiguration members) =>

@@ -213,7 +213,7 @@ internal sealed record RunPlan
         if (random.NextBool(250))
             plan = plan with { Faults = plan.Faults with { BlockPort = random.Between(1, 60) } };
         if (random.NextBool(150))
-            plan = plan with { Kinds = plan.Kinds with { Released = random.Below(2 << servers) } };
+            plan = plan with { Kinds = plan.Kinds with { Apache = plan.Kinds.Apache | random.Below(2 << servers) } };
         plan = plan with { HasHeartbeats = random.NextBool(850) };
 
         // Set no memory budget in runs with quotas or reconfiguration, because the server's own writes for them ignore the budget.

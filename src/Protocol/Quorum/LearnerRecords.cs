@@ -23,24 +23,16 @@ public readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion, l
     /// The protocol version that Coordination servers send, and use to recognize each other. Apache ZooKeeper servers accept
     /// <see cref="ApacheVersion"/> and all later versions.
     /// </summary>
-    public const int OwnVersion = 0x10001;
-
-    /// <summary>
-    /// The protocol version that Coordination servers send since 0.1.1. The packet types added in 0.1.1 are sent only to peers that report
-    /// at least this version.
-    /// </summary>
-    public const int ExtendedVersion = 0x10002;
-
-    /// <summary>
-    /// The protocol version that Coordination servers send since 0.3.0. They can read a <see cref="QuorumMember.SecureClientAddress"/>.
-    /// </summary>
-    public const int SecureAddressVersion = 0x10003;
+    public const int OwnVersion = 0x10003;
 
     /// <summary>Gets a value indicating whether the learner is a Coordination server.</summary>
     public bool IsOwn => ProtocolVersion >= OwnVersion;
 
     /// <summary>Gets the serialized size, in bytes.</summary>
     public int Size => ProtocolVersion is null ? 8 : ConfigurationVersion is null ? 12 : 20;
+
+    /// <summary>Whether a version is that of a Coordination server which is too old to be a peer. It must not pass for Apache ZooKeeper.</summary>
+    internal static bool IsRetired(int? version) => version is > ApacheVersion and < OwnVersion;
 
     /// <inheritdoc/>
     public static LearnerInfo Read(ref JuteReader reader)

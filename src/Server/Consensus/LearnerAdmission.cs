@@ -11,6 +11,9 @@ namespace Coordination.Server.Consensus;
 /// </summary>
 internal sealed class LearnerAdmission(PeerContext context, Membership membership, LeaderElection election, ApacheSizeLimit sizeLimit)
 {
+    /// <summary>Why a peer with a version that <see cref="LearnerInfo.IsRetired"/> is refused.</summary>
+    public const string RetiredRelease = "it runs a release of Coordination that is too old for this server. Upgrade it as docs/upgrading.md describes";
+
     // The limit is per port, so that connections to the observer port cannot crowd out voters.
     private const int MaxWaiting = Quorum.MaxVoters;
 
@@ -34,6 +37,13 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
 
         LearnerInfo info = packet.ReadData<LearnerInfo>();
         link.Sid = info.ServerId;
+        if (LearnerInfo.IsRetired(info.ProtocolVersion))
+        {
+            context.Report(PeerTraceKind.LearnerRefused, link.Sid, RetiredRelease);
+            context.Close(link, LinkCloseReason.Refused);
+            return;
+        }
+
         if (FindReasonToReject(info, IsAheadOfCommit(link, info, role)) is { } reason)
         {
             context.Close(link, LinkCloseReason.Refused, reason);
@@ -44,7 +54,6 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
         link.Learner = new LearnerProgress(link, context.Now)
         {
             IsObserver = packet.Type == QuorumPacketType.ObserverInfo,
-            IsOwn = info.IsOwn,
             SharedVersion = Math.Min(info.ProtocolVersion ?? 0, context.Options.ProtocolVersion),
             AcceptedEpoch = packet.Zxid.Epoch,
             ConfigurationVersion = info.ConfigurationVersion,

@@ -309,7 +309,6 @@ internal sealed class Member : IAsyncDisposable
     private ZabOptions SettingsOf(CoordinationServerOptions options, DiskReserve reserve) => new()
     {
         Sid = _options.Own!.Id,
-        ProtocolVersion = LearnerInfo.SecureAddressVersion,
         Tick = (int)_tick.TotalMilliseconds,
         InitLimit = _options.InitLimit,
         SyncLimit = _options.SyncLimit,

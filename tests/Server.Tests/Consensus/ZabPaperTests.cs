@@ -39,9 +39,9 @@ public sealed class ZabPaperTests
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
         ScriptLink first = leader.AcceptLearner(isCoordination: true, 1, accepted: 7);
-        Assert.Empty(first.TakeSent());
+        Assert.Empty(first.TakeZab());
         ScriptLink second = leader.AcceptLearner(isCoordination: true, 2, accepted: 4);
-        Assert.All((ScriptLink[])[first, second], static link => Assert.Equal($"LeaderInfo {Z(8, 0)} 00010001", Assert.Single(link.TakeSent())));
+        Assert.All((ScriptLink[])[first, second], static link => Assert.Equal($"LeaderInfo {Z(8, 0)} 00010003", Assert.Single(link.TakeZab())));
     }
 
     [Fact]
@@ -62,9 +62,9 @@ public sealed class ZabPaperTests
         links[0].Receive($"AckEpoch {Z(3, 1)} 00000003");
         links[1].Receive($"AckEpoch {Z(3, 2)} 00000003");
         Assert.True(links[1].IsClosed);
-        Assert.Equal([$"LeaderInfo {Z(4, 0)} 00010001"], links[0].TakeSent());
+        Assert.Equal([$"LeaderInfo {Z(4, 0)} 00010003"], links[0].TakeZab());
         links[2].Receive($"AckEpoch {Z(2, 900)} 00000002");
-        Assert.Equal([$"Diff {Z(3, 1)}", $"NewLeader {Z(4, 0)} config"], links[0].TakeSent());
+        Assert.Equal([$"Diff {Z(3, 1)}", $"NewLeader {Z(4, 0)} config"], links[0].TakeZab());
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class ZabPaperTests
         ScriptLink link = leader.AcceptLearner(isCoordination: true, 1, accepted: 3);
         link.Receive($"AckEpoch {Z(3, 1)} 00000003");
         Assert.Equal((4, 4), (leader.Core.Epochs.Accepted, leader.Core.Epochs.Current));
-        Assert.Equal([$"LeaderInfo {Z(4, 0)} 00010001", $"Diff {Z(3, 1)}", $"NewLeader {Z(4, 0)} config"], link.TakeSent());
+        Assert.Equal([$"LeaderInfo {Z(4, 0)} 00010003", $"Diff {Z(3, 1)}", $"NewLeader {Z(4, 0)} config"], link.TakeZab());
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class ZabPaperTests
         Assert.False(leader.Core.Status.IsEstablished);
         links[1].Receive($"Ack {Z(4, 0)}");
         Assert.True(leader.Core.Status.IsEstablished);
-        Assert.All(links, static link => Assert.Equal("UpToDate -1", link.TakeSent()[^1]));
+        Assert.All(links, static link => Assert.Equal("UpToDate -1", link.TakeZab()[^1]));
     }
 
     [Fact]
@@ -158,10 +158,10 @@ public sealed class ZabPaperTests
         first.Receive("AckEpoch 0x0 00000000", $"Ack {Z(1, 0)}");
         ScriptLink late = leader.AcceptLearner(isCoordination: true, 2, accepted: 0);
         late.Receive("AckEpoch 0x0 00000000");
-        Assert.Equal([$"LeaderInfo {Z(1, 0)} 00010001", "Diff 0x0", $"NewLeader {Z(1, 0)} config"], late.TakeSent());
+        Assert.Equal([$"LeaderInfo {Z(1, 0)} 00010003", "Diff 0x0", $"NewLeader {Z(1, 0)} config"], late.TakeZab());
         Zxid zxid = leader.Propose();
         first.Receive($"Ack {zxid}");
-        Assert.Equal([CoreScript.Packet("Proposal", zxid), $"Commit {zxid}"], late.TakeSent());
+        Assert.Equal([CoreScript.Packet("Proposal", zxid), $"Commit {zxid}"], late.TakeZab());
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class ZabPaperTests
         first.Receive("AckEpoch 0x0 00000000", $"Ack {Z(1, 0)}");
         ScriptLink late = leader.AcceptLearner(isCoordination: true, 2, accepted: 0);
         late.Receive("AckEpoch 0x0 00000000", $"Ack {Z(1, 0)}");
-        Assert.Equal("UpToDate -1", late.TakeSent()[^1]);
+        Assert.Equal("UpToDate -1", late.TakeZab()[^1]);
         Zxid zxid = leader.Propose();
         late.Receive($"Ack {zxid}");
         Assert.Equal(zxid, leader.Core.LastCommitted);

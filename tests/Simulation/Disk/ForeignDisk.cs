@@ -12,13 +12,13 @@ internal static class ForeignDisk
 
     /// <summary>
     /// Returns a disk whose epoch usually exceeds <paramref name="epoch"/>. Some disks lack the ID that identifies their ensemble, as if
-    /// release 0.1.0 had written them.
+    /// Apache ZooKeeper had written them.
     /// </summary>
     public static DiskCopy Create(RandomSource random, int epoch) => Create(random, epoch, lacksIdentity: random.NextBool(300));
 
     public static DiskCopy Create(RandomSource random, int epoch, bool lacksIdentity)
     {
-        MemberKinds kinds = lacksIdentity ? new MemberKinds { Released = ~0 } : MemberKinds.Alike;
+        MemberKinds kinds = lacksIdentity ? new MemberKinds { Apache = ~0 } : MemberKinds.Alike;
         ScenarioContext context = new(new SimulatedCluster(RunPlan.Calm(random.Next()) with { Clients = 1, Kinds = kinds }));
         context.Cast(0, 1, 0, OperationKind.Create, OperationKind.SetData);
         context.Begin();

@@ -132,7 +132,8 @@ internal sealed class SimulatedServer : IMemberState
 
     Zxid IMemberState.LastProcessed => Replica!.LastProcessed;
 
-    private bool IsCurrent => _cluster.Plan.Kinds.IsCurrent(Sid);
+    /// <summary>Whether the server has an identity, a commit record and heartbeats. Under a script, those would add steps that it does not expect.</summary>
+    private bool IsCurrent => _cluster.Plan.Kinds.IsCurrent(Sid) && _cluster.Plan.Script is null;
 
     private bool AutoCreates => IsCurrent && _cluster.Plan.Features.AutoCreates;
 

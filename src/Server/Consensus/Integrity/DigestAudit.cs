@@ -23,7 +23,7 @@ internal sealed class DigestAudit(
     private bool _hasMismatch;
 
     /// <summary>Schedules a comparison, because a learner has begun to serve.</summary>
-    public void Joined(LearnerProgress learner) => _hasNewcomer |= learner.IsExtended;
+    public void Joined(LearnerProgress learner) => _hasNewcomer |= learner.IsOwn;
 
     /// <summary>Handles a learner's digest or its report of a mismatch.</summary>
     /// <exception cref="JuteFormatException">The packet is malformed.</exception>
@@ -70,7 +70,7 @@ internal sealed class DigestAudit(
         digests.Ask(_at, leader: null);
         foreach (LearnerProgress learner in learners)
         {
-            if (learner is not { Stage: LearnerStage.Active, IsExtended: true })
+            if (learner is not { Stage: LearnerStage.Active, IsOwn: true })
                 continue;
             _awaited.Add(learner);
             IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.AskDigest, _at);

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>The packets for comparing histories and trees. They require <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
+/// <summary>The packets for comparing histories and trees. They are sent only to Coordination servers.</summary>
 internal static class IntegrityPackets
 {
     /// <summary>Leader to learner, before LEADERINFO. The data is a <see cref="LeaderHistory"/>.</summary>
@@ -22,7 +22,7 @@ internal static class IntegrityPackets
 
     /// <summary>
     /// Learner to leader: the data is the 8-byte digest of its tree at the packet's zxid, and then the byte 1 if the tree is a
-    /// <see cref="HistoryTraits.Copy"/>. Release 0.1.1 neither sends nor reads that byte.
+    /// <see cref="HistoryTraits.Copy"/>.
     /// </summary>
     public const QuorumPacketType Digest = (QuorumPacketType)0x114;
 

@@ -11,7 +11,7 @@ namespace Coordination.Server.Consensus.Integrity;
 internal sealed class LeaderCheck(
     PeerContext context, PeerLog log, HistoryGuard guard, LeaderElection election, VoteFilter votes, long leader)
 {
-    /// <summary>The epoch gaps in the leader's history. Apache ZooKeeper and release 0.1.0 send none.</summary>
+    /// <summary>The epoch gaps in the leader's history. Apache ZooKeeper sends none.</summary>
     public EpochGaps Gaps { get; private set; } = EpochGaps.None;
 
     private Zxid Agreed => log.History.Agreed;

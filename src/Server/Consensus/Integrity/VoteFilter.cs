@@ -31,10 +31,10 @@ internal sealed class VoteFilter(
     /// <inheritdoc cref="Candidacy.OnlyVotes"/>
     public bool OnlyVotes => join.IsPending || exclusion.IsActive;
 
-    /// <summary>Adds the ensemble identity to an outgoing notification. Apache ZooKeeper and release 0.1.0 ignore that field.</summary>
+    /// <summary>Adds the ensemble identity to an outgoing notification. Apache ZooKeeper ignores that field.</summary>
     public ElectionNotification Stamp(in ElectionNotification notification)
     {
-        if (context.Options.ProtocolVersion < LearnerInfo.ExtendedVersion)
+        if (context.Options.ProtocolVersion < LearnerInfo.OwnVersion)
             return notification;
 
         // A member with untrusted history reports no zxid, so other members can tell that it has data only from a nonzero epoch. A former

@@ -107,7 +107,7 @@ internal sealed class EpochDiscovery(
     private void ProposeEpoch(LearnerProgress learner)
     {
         InvariantException.Require(log.Epochs.Accepted >= Epoch, "An epoch was proposed before the leader had saved it.");
-        if (learner.IsExtended)
+        if (learner.IsOwn)
         {
             LeaderHistory history = new(phase.IsEstablished ? Epoch : 0, log.History.Last, guard.Identity, guard.Gaps);
             IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.History, QuorumPacketWriter.NoZxid, history.ToBytes());

@@ -60,10 +60,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     public bool IsObserver { get; init; }
 
     /// <summary>Whether the learner runs this product (Coordination) rather than Apache ZooKeeper.</summary>
-    public bool IsOwn { get; init; }
-
-    /// <summary>Whether both sides support the packet types that were added in <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
-    public bool IsExtended => SharedVersion >= LearnerInfo.ExtendedVersion;
+    public bool IsOwn => SharedVersion >= LearnerInfo.OwnVersion;
 
     /// <summary>The highest protocol version that both sides support.</summary>
     public int SharedVersion { get; init; }

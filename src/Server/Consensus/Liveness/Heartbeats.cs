@@ -4,7 +4,7 @@ namespace Coordination.Server.Consensus.Liveness;
 
 /// <summary>
 /// Records which voters take part in heartbeats. A member announces its heartbeat timeout in every election notification. Apache servers
-/// and earlier releases announce none, so only <c>syncLimit</c> applies to them.
+/// announce none, so only <c>syncLimit</c> applies to them.
 /// </summary>
 /// <param name="timeout">This server's heartbeat timeout in milliseconds, or 0 if heartbeats are off.</param>
 internal sealed class Heartbeats(int timeout)

@@ -149,10 +149,10 @@ internal sealed class LeadingRole : Role
                 Peer.FullDisks.Observe(link.Sid, learner.HasFullDisk);
                 ApplyDiskPolicy();
                 break;
-            case IntegrityPackets.Digest or IntegrityPackets.Mismatch when learner is { Stage: LearnerStage.Active, IsExtended: true }:
+            case IntegrityPackets.Digest or IntegrityPackets.Mismatch when learner is { Stage: LearnerStage.Active, IsOwn: true }:
                 _audit.Receive(learner, packet);
                 break;
-            case IntegrityPackets.RefusesHistory when learner.IsExtended:
+            case IntegrityPackets.RefusesHistory when learner.IsOwn:
                 _discovery.Reject(learner, $"it keeps its own data, which is committed up to {packet.Zxid}, instead of taking this leader's");
                 break;
             default:

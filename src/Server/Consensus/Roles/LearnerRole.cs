@@ -22,7 +22,6 @@ internal abstract class LearnerRole : Role
     private long _deadline;
     private int _epoch;
     private bool _leaderIsCoordination;
-    private bool _isExtended;
     private bool _promisedBefore;
 
     private bool _refusesWrites;
@@ -141,10 +140,7 @@ internal abstract class LearnerRole : Role
         switch (Stage)
         {
             case LearningStage.AwaitingEpoch when packet.Type == QuorumPacketType.LeaderInfo:
-                int version = packet.ReadData<LeaderInfo>().ProtocolVersion;
-                _leaderIsCoordination = version >= LearnerInfo.OwnVersion;
-                _isExtended = Math.Min(version, Peer.Options.ProtocolVersion) >= LearnerInfo.ExtendedVersion;
-                ReceiveEpoch(packet.Zxid.Epoch);
+                ReceiveLeaderInfo(packet);
                 break;
             case LearningStage.AwaitingEpoch when packet.Type == IntegrityPackets.History:
                 LeaveIfRefused(_check.CheckHistory(LeaderHistory.Read(packet.Data)), notifiesLeader: true);
@@ -231,6 +227,21 @@ internal abstract class LearnerRole : Role
     private bool IsMisplaced => Peer.IsObserver != (State == PeerState.Observing);
 
     private void RestartDeadline() => _deadline = Peer.Now + (IsServing ? Peer.Options.SilenceMilliseconds : Peer.Options.InitMilliseconds);
+
+    private void ReceiveLeaderInfo(in QuorumPacketView packet)
+    {
+        int version = packet.ReadData<LeaderInfo>().ProtocolVersion;
+        if (LearnerInfo.IsRetired(version))
+        {
+            Context.Report(PeerTraceKind.CannotFollow, Source, LearnerAdmission.RetiredRelease);
+            Peer.Attempts.RefuseLeader(Peer.Now);
+            Lose(LearnerAdmission.RetiredRelease);
+            return;
+        }
+
+        _leaderIsCoordination = version >= LearnerInfo.OwnVersion;
+        ReceiveEpoch(packet.Zxid.Epoch);
+    }
 
     private void ReceiveEpoch(int epoch)
     {
@@ -386,7 +397,7 @@ internal abstract class LearnerRole : Role
         if (reason is null)
             return false;
 
-        if (notifiesLeader || _isExtended)
+        if (notifiesLeader || _leaderIsCoordination)
             IntegrityPackets.Send(Peer.Outbox, Link!, IntegrityPackets.RefusesHistory, Peer.History.Agreed);
         Peer.Attempts.RefuseLeader(Peer.Now);
         Lose(reason);

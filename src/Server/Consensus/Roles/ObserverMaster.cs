@@ -91,7 +91,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
                 observer.HasFullDisk = packet.Type == ExtensionPackets.DiskFull;
                 SendDiskPolicy(observer);
                 break;
-            case IntegrityPackets.RefusesHistory when observer.IsExtended:
+            case IntegrityPackets.RefusesHistory when observer.IsOwn:
                 Drop(observer, LinkCloseReason.Refused, "it keeps its own data instead of taking this server's");
                 break;
             default:

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Integrity;
 
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
@@ -245,6 +246,10 @@ internal sealed class ScriptLink(CoreScript script, PeerLink link)
 
     /// <summary>Returns the packets that the server under test has sent on this link since the last call.</summary>
     public string[] TakeSent() => [.. Wire.Split(Link.Output).Select(static packet => Describe(Wire.Parse(packet)))];
+
+    /// <summary>Like <see cref="TakeSent"/>, but without the leader's packets for comparing histories and trees, which ZAB does not have.</summary>
+    public string[] TakeZab() =>
+        Array.FindAll(TakeSent(), static packet => Enum.Parse<QuorumPacketType>(packet.Split(' ')[0]) is not (IntegrityPackets.History or IntegrityPackets.AskDigest));
 
     private static string Describe(in QuorumPacketView packet)
     {

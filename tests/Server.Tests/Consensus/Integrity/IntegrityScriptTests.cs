@@ -68,7 +68,7 @@ public sealed class IntegrityScriptTests
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, committed));
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(epoch, leaderEnd), 2));
-        link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002");
+        link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010003");
         Assert.Equal((staysOut, staysOut ? epoch : 2), (link.IsClosed, script.Core.Epochs.Accepted));
         Assert.Equal(staysOut, script.Notes.Exists(static note => note.Kind == PeerTraceKind.LeaderRefused));
     }
@@ -93,7 +93,7 @@ public sealed class IntegrityScriptTests
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(1, 500), 2));
         link.Receive(
-            $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002", "Truncate 0x1000001f4");
+            $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010003", "Truncate 0x1000001f4");
         Assert.Equal((true, Z(1, 1000), 2), (link.IsClosed, script.Core.History.Last, script.Core.Guard.SnapshotWantedIn));
     }
 
@@ -132,7 +132,7 @@ public sealed class IntegrityScriptTests
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(1, 500), 2));
         link.Receive(
-            $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002", "Snapshot 0x200000007");
+            $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010003", "Snapshot 0x200000007");
         script.RunIteration(core => core.SnapshotLoaded(link.Link));
         link.Receive("NewLeader 0x200000000");
         Assert.Equal(
@@ -179,7 +179,7 @@ public sealed class IntegrityScriptTests
     public void Members_without_data_elect_no_leader_while_another_member_has_data(
         long sid, PeerState state, long zxid, long epoch, bool leads)
     {
-        CoreScript script = new(sid: 3, voters: 3, observers: 1, options: Extended);
+        CoreScript script = new(sid: 3, voters: 3, observers: 1);
         script.Vote(from: 2, leader: 3);
         script.RunIteration(core => core.Receive(sid, new ElectionNotification(state, sid, new Zxid(zxid), 7, epoch, 2, "")
         {
@@ -193,7 +193,7 @@ public sealed class IntegrityScriptTests
     [Fact]
     public void Members_without_data_wait_one_election_timeout_for_a_silent_voter_before_electing_a_leader()
     {
-        CoreScript script = new(sid: 3, voters: 3, options: static options => Extended(options) with { ElectionTimeout = 2000 });
+        CoreScript script = new(sid: 3, voters: 3, options: static options => options with { ElectionTimeout = 2000 });
         script.Vote(from: 2, leader: 3);
         script.Advance(1999);
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
@@ -209,13 +209,13 @@ public sealed class IntegrityScriptTests
     public void Members_without_data_elect_no_leader_while_a_former_standalone_server_holds_damaged_data(
         uint committed, bool hasFiles, bool leads)
     {
-        CoreScript damaged = new(sid: 1, voters: 3, options: Extended, starts: start => start with
+        CoreScript damaged = new(sid: 1, voters: 3, starts: start => start with
         {
             IsTrusted = false,
             Record = CommitRecord.None with { Committed = Z(0, committed) },
             IsSuspect = hasFiles,
         });
-        CoreScript script = new(sid: 3, voters: 3, options: Extended);
+        CoreScript script = new(sid: 3, voters: 3);
         script.RunIteration(core => core.Receive(1, damaged.Network[^1].Notification));
         script.Vote(from: 2, leader: 3);
         script.Advance(1000);
@@ -289,7 +289,7 @@ public sealed class IntegrityScriptTests
         IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(9, 7), IsCommitted: true);
         script.RunIteration(core => core.Receive(1, new ElectionNotification(PeerState.Looking, 1, Z(9, 7), 1, 9, 2, "") { Extension = foreign.Format() }));
 
-        script.AcceptLearner(LearnerInfo.ExtendedVersion, 1, accepted: 9);
+        script.AcceptLearner(LearnerInfo.OwnVersion, 1, accepted: 9);
 
         Assert.Equal((true, 1, false), (script.Core.MayPropose, script.Core.Epochs.Accepted, script.Core.Epochs.IsSaving));
     }
@@ -314,11 +314,9 @@ public sealed class IntegrityScriptTests
     private static void Describe(ScriptLink link, LeaderHistory history) =>
         link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
 
-    private static ZabOptions Extended(ZabOptions options) => options with { ProtocolVersion = LearnerInfo.ExtendedVersion };
-
     /// <summary>Creates server 1 of three, just after its start.</summary>
     private static CoreScript Member(Zxid last, Zxid committed, int slots = 3) => new(
-        sid: 1, voters: 3, last: last, accepted: last.Epoch, current: last.Epoch, options: Extended, starts: start => start with
+        sid: 1, voters: 3, last: last, accepted: last.Epoch, current: last.Epoch, starts: start => start with
         {
             Record = committed.Epoch == 0
                 ? CommitRecord.None with { Committed = committed }
@@ -335,11 +333,11 @@ public sealed class IntegrityScriptTests
 
     private static (CoreScript Script, ScriptLink[] Links) Leader(int followers, ulong digest = 0)
     {
-        var script = new CoreScript(sid: followers + 1, voters: followers + 1, options: Extended);
+        var script = new CoreScript(sid: followers + 1, voters: followers + 1);
         script.Core.Digests.Applied(Zxid.Zero, digest);
         for (long sid = 1; sid <= followers; sid++)
             script.Vote(from: sid, leader: followers + 1);
-        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.AcceptLearner(LearnerInfo.ExtendedVersion, sid, accepted: 0))];
+        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.AcceptLearner(LearnerInfo.OwnVersion, sid, accepted: 0))];
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)

@@ -1,5 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
+using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus.Leading;
@@ -12,6 +13,7 @@ public sealed class BroadcastCostTests
     public void Leader_allocates_no_memory_to_propose_and_commit_a_write()
     {
         var leader = new CoreScript(sid: 3, voters: 3, options: static options => options with { MaxHistoryBytes = 64 * 1024 });
+        leader.Core.Digests.Applied(Zxid.Zero, 0);
         leader.Vote(from: 1, leader: 3);
         leader.Vote(from: 2, leader: 3);
         ScriptLink[] links = [leader.AcceptLearner(isCoordination: true, 1, 0), leader.AcceptLearner(isCoordination: true, 2, 0)];
@@ -19,6 +21,10 @@ public sealed class BroadcastCostTests
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
             link.Receive("Ack 0x100000000");
+
+        // Finish the comparison of digests that starts when a member joins.
+        foreach (ScriptLink link in links)
+            link.Receive($"{IntegrityPackets.Digest} 0x0 {0:X16}");
 
         byte[] entry = new byte[150];
         using var acks = new FrameBuffer(64 * 1024);

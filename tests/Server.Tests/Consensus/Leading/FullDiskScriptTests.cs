@@ -15,7 +15,7 @@ public sealed class FullDiskScriptTests
     private const string SuspendLearner = "262 -1";
 
     [Theory]
-    [InlineData("00010001", true)]
+    [InlineData("00010003", true)]
     [InlineData("00010000", false)]
     public void Follower_reports_a_full_disk_before_ACKEPOCH_and_only_to_a_Coordination_leader(string version, bool isReported)
     {
@@ -36,7 +36,7 @@ public sealed class FullDiskScriptTests
         script.Vote(from: 2, leader: 2);
         script.Vote(from: 3, leader: 2);
         ScriptLink link = script.ConnectToLeader();
-        link.Receive("LeaderInfo 0x500000000 00010001", SuspendLearner);
+        link.Receive("LeaderInfo 0x500000000 00010003", SuspendLearner);
         Assert.True(script.Core.Status.IsSuspendedForDisk);
         Assert.True(link.IsClosed);
         Assert.Equal((PeerState.Following, 2L, 5L), (script.Core.Election.State, script.Core.Election.Current.Leader, script.Core.Election.Current.PeerEpoch));

@@ -68,7 +68,7 @@ public sealed class HeartbeatTests
         Assert.All(cluster.Cluster.Peers, peer => Assert.Equal((true, epoch), (peer.IsServing, peer.Core!.Status.Epoch)));
     }
 
-    /// <summary>Apache servers and release 0.1.0 announce no heartbeat, just like a member whose heartbeat is disabled.</summary>
+    /// <summary>Apache servers announce no heartbeat, just like a member whose heartbeat is disabled.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -17,7 +17,7 @@ public sealed class SlowConnectionTests
         }
 
         ScriptLink link = script.ConnectToLeader();
-        link.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        link.Receive("LeaderInfo 0x100000000 00010003", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         Assert.True(script.Core.Status.IsEstablished);
     }
 }

@@ -232,7 +232,7 @@ public sealed class LeaderRelayTests
         ScriptLink early = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         Assert.False(early.IsClosed);
         script.Vote(from: 1, leader: 2);
-        Assert.Equal(["LeaderInfo 0x100000000 00010001"], early.TakeSent());
+        Assert.Equal(["LeaderInfo 0x100000000 00010003"], early.TakeZab());
 
         var late = new CoreScript(sid: 2);
         ScriptLink left = late.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);

@@ -267,16 +267,16 @@ public sealed class LeaderScriptTests
         first.Receive("AckEpoch 0x0 00000000");
         second.Receive("AckEpoch 0x0 00000000");
         first.Receive("Ack 0x100000000");
-        first.TakeSent();
+        first.TakeZab();
         script.Advance(script.Core.Options.SyncMilliseconds + script.Core.Options.Tick);
         Assert.False(first.IsClosed);
-        string[] output = first.TakeSent();
+        string[] output = first.TakeZab();
         Assert.NotEmpty(output);
         Assert.All(output, static packet => Assert.Equal("Ping 0x100000000", packet));
 
         second.Receive("Ack 0x100000000");
         Assert.True(script.Core.MayPropose);
-        Assert.Equal(["UpToDate -1"], first.TakeSent());
+        Assert.Equal(["UpToDate -1"], first.TakeZab());
         script.Advance(script.Core.Options.Tick * 2);
         Assert.Equal((false, PeerState.Leading), (first.IsClosed, script.Core.Status.State));
     }

@@ -17,7 +17,7 @@ public sealed class ObserverMasterScriptTests
         int epoch = last.Epoch + 1;
         CoreScript script = Looking(last, options);
         ScriptLink leader = script.ConnectToLeader();
-        leader.Receive($"LeaderInfo {Z(epoch, 0)} 00010001", $"Diff {last}", $"NewLeader {Z(epoch, 0)}", "UpToDate -1");
+        leader.Receive($"LeaderInfo {Z(epoch, 0)} 00010003", $"Diff {last}", $"NewLeader {Z(epoch, 0)}", "UpToDate -1");
         leader.TakeSent();
         Assert.True(script.Core.Status.IsEstablished);
         return (script, leader);
@@ -55,7 +55,7 @@ public sealed class ObserverMasterScriptTests
         Commit(leader, Z(1, 1));
         leader.Receive(CoreScript.Packet("Proposal", Z(1, 2)));
         ScriptLink observer = AcceptLearner(script);
-        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.TakeSent());
+        Assert.Equal(["LeaderInfo 0x100000000 00010003"], observer.TakeSent());
         observer.Receive("AckEpoch 0x100000000 FFFFFFFF");
         Assert.Equal(["Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "NewLeader 0x100000000 config"], observer.TakeSent());
 
@@ -101,10 +101,10 @@ public sealed class ObserverMasterScriptTests
         CoreScript script = Looking();
         ScriptLink leader = script.ConnectToLeader();
         ScriptLink observer = AcceptLearner(script);
-        leader.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000");
+        leader.Receive("LeaderInfo 0x100000000 00010003", "Diff 0x0", "NewLeader 0x100000000");
         Assert.Empty(observer.TakeSent());
         leader.Receive("UpToDate -1");
-        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.TakeSent());
+        Assert.Equal(["LeaderInfo 0x100000000 00010003"], observer.TakeSent());
 
         ScriptLink late = AcceptLearner(Looking());
         Assert.False(late.IsClosed);
@@ -155,7 +155,7 @@ public sealed class ObserverMasterScriptTests
     /// leader ignores the field.
     /// </summary>
     [Theory]
-    [InlineData("00010001", "0x100000005")]
+    [InlineData("00010003", "0x100000005")]
     [InlineData("00010000", "-1")]
     public void Forwarded_requests_carry_their_zxid_only_to_a_Coordination_leader(string version, string reported)
     {

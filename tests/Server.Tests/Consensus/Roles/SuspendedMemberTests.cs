@@ -14,7 +14,7 @@ public sealed class SuspendedMemberTests
         _script.Vote(from: 2, leader: 2);
         _script.Vote(from: 3, leader: 2);
         ScriptLink link = _script.ConnectToLeader();
-        link.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        link.Receive("LeaderInfo 0x100000000 00010003", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         _script.RunIteration(static core => core.SetDiskFull(true));
         link.Receive($"{(int)ExtensionPackets.SuspendLearner} -1");
         Assert.True(_script.Core.Status.IsSuspendedForDisk);

@@ -62,7 +62,7 @@ internal sealed class ScriptedEnsemble
             LinkLatency = 6,
             SyncLatency = 6,
             CutsPieces = false,
-            Kinds = protocolVersion == LearnerInfo.ApacheVersion ? new MemberKinds { Apache = ~0 } : new MemberKinds { Released = ~0 },
+            Kinds = protocolVersion == LearnerInfo.ApacheVersion ? new MemberKinds { Apache = ~0 } : MemberKinds.Alike,
             Script = new RunScript(
                 replica => (options ?? (static same => same))(replica with
                 {
