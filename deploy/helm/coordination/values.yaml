@@ -6,8 +6,6 @@ image:
   repository: coordination
   # The default is the chart's appVersion.
   tag: ""
-  # The release in the image, such as 0.6.0, if the tag does not start with it. Without it, a rollout can pause twice. Clear it for an older image.
-  version: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 

@@ -93,17 +93,6 @@ coordination.{{ $prefix }}.keyStore.keyPath={{ $folder }}/tls.key
 {{- fail (printf "Remove %s from config: it would turn off the protection against two leaders and lost writes. A new ensemble starts without it" $key) }}
 {{- end }}
 {{- end }}
-{{- /* Members of the 0.1 chart have not stored their voters. lookup finds nothing if the chart is only rendered. */}}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coordination.name" .) }}
-{{- $running := dig "spec" "replicas" 0 $set | int }}
-{{- if and $running (ne $running (int .Values.replicas)) }}
-{{- /* An update replaces pod 1 last. */}}
-{{- range list $set (lookup "v1" "Pod" .Release.Namespace (printf "%s-1" $set.metadata.name)) }}
-{{- if hasPrefix "coordination-0.1." (dig "metadata" "labels" "helm.sh/chart" "" .) }}
-{{- fail (printf "Upgrade with replicas=%d first, and wait until all pods are replaced. Until then, changing replicas can lose writes" $running) }}
-{{- end }}
-{{- end }}
-{{- end }}
 {{- end -}}
 
 {{/* Refuses the TLS values with which no member would start, or no administrator could connect. */}}

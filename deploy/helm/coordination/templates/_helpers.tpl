@@ -23,7 +23,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 
 {{/*
-A value that release 0.1.1 did not have, as a string. The argument is a list of the root context, the dotted path and the default.
+A value that an earlier chart may not have had, as a string. The argument is a list of the root context, the dotted path and the default.
 `helm upgrade --reuse-values` keeps the old chart's defaults instead of reading values.yaml, so any part of the path can be missing.
 */}}
 {{- define "coordination.value" -}}
@@ -98,19 +98,6 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities:
     drop: [ALL]
-{{- end -}}
-
-{{/*
-Not empty if the image is known to be release 0.6 or later. An older server ignores joinDelaySeconds. A tag above the chart's own version
-may be a team's own numbering, so it proves nothing. A tag that names a release wins over image.version, which --reuse-values may have kept.
-*/}}
-{{- define "coordination.hasJoinDelay" -}}
-{{- $pattern := `^v?(0|[1-9]\d{0,8})\.(0|[1-9]\d{0,8})\b` -}}
-{{- $release := regexFind $pattern (toString .Values.image.version) -}}
-{{- with regexFind $pattern (.Values.image.tag | default .Chart.AppVersion | toString) -}}
-{{- if semverCompare (printf "<=%s" (regexFind $pattern $.Chart.AppVersion)) . }}{{ $release = . }}{{ end -}}
-{{- end -}}
-{{- if semverCompare ">=0.6" ($release | default "0.0") }}true{{ end -}}
 {{- end -}}
 
 {{/* What the pods of members and of backups have in common. */}}

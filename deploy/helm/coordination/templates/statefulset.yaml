@@ -10,15 +10,8 @@ and a rollout fits the five minutes of `helm --wait`. Pods that this upgrade add
 {{- $pause := include "coordination.value" (list . "minReadySeconds" (ternary 35 (index (list 0 35 18 12) (div $voters 2)) $outgrowsOne)) -}}
 {{- /*
 The pause delays readiness, because a disruption budget ignores minReadySeconds, and so does this StatefulSet before Kubernetes 1.34.
-The server exempts the leader, so that the Service keeps an endpoint. An image that may be too old for that also gets the controller's pause,
-or before 1.34 the kubelet's. The kubelet exempts no pod, so it must not delay an only voter.
+The server exempts the leader, so that the Service keeps an endpoint.
 */ -}}
-{{- $pausedBy := "kubelet" -}}
-{{- if include "coordination.hasJoinDelay" . -}}
-{{- $pausedBy = "server" -}}
-{{- else if or (eq $voters 1) (semverCompare ">=1.34.0-0" .Capabilities.KubeVersion.Version) -}}
-{{- $pausedBy = "controller" -}}
-{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -34,7 +27,6 @@ spec:
     start: 1
   # The first member cannot become ready until the others run. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ ternary $pause 0 (eq $pausedBy "controller") }}
   updateStrategy:
     type: RollingUpdate
   selector:
@@ -123,9 +115,6 @@ spec:
               {{- if include "coordination.adminHttps" . }}
               scheme: HTTPS
               {{- end }}
-            {{- if eq $pausedBy "kubelet" }}
-            initialDelaySeconds: {{ $pause }}
-            {{- end }}
             {{- /* The clients of one voter have no server until the Service lists it again. */}}
             periodSeconds: {{ ternary 1 5 (eq $voters 1) }}
             timeoutSeconds: 6

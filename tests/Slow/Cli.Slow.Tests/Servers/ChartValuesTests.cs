@@ -74,31 +74,13 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData("replicas=7", "joinDelaySeconds=12")]
     [InlineData("minReadySeconds=0", "")]
     [InlineData("minReadySeconds=65", "joinDelaySeconds=65")]
-    [InlineData("image.tag=v0.6.3-arm64", "joinDelaySeconds=35")]
-    [InlineData("image.tag=0.6.0@sha256:abc", "joinDelaySeconds=35")]
-    [InlineData("image.tag=build-7,image.version=0.6.0", "joinDelaySeconds=35")]
-    public async Task A_new_pod_with_a_current_image_pauses_once(string values, string pause)
+    [InlineData("image.tag=latest,replicas=5", "joinDelaySeconds=18")]
+    [InlineData("image.tag=build-7,image.version=0.10.0", "joinDelaySeconds=35")]
+    public async Task A_new_pod_pauses_once(string values, string pause)
     {
         Assert.Equal(pause, await PausesAsync(values, "1.33.4"));
         Assert.Equal(pause, await PausesAsync(values, "1.34.0-gke.1"));
     }
-
-    [Theory]
-    [InlineData("image.tag=0.5.0", 35)]
-    [InlineData("image.tag=0.5.0,image.version=0.6.0", 35)]
-    [InlineData("image.tag=latest,replicas=5", 18)]
-    [InlineData("image.tag=2026.01.5", 35)]
-    [InlineData("image.tag=41.2.0", 35)]
-    [InlineData("image.tag=1234", 35)]
-    public async Task An_image_that_may_be_older_also_gets_a_pause_from_Kubernetes(string values, int seconds)
-    {
-        Assert.Equal($"joinDelaySeconds={seconds}, initialDelaySeconds: {seconds}", await PausesAsync(values, "1.33.4"));
-        Assert.Equal($"minReadySeconds: {seconds}, joinDelaySeconds={seconds}", await PausesAsync(values, "1.34.0-gke.1"));
-    }
-
-    [Fact]
-    public async Task The_kubelet_never_delays_an_only_voter() =>
-        Assert.Equal("minReadySeconds: 35, joinDelaySeconds=35", await PausesAsync("image.tag=0.5.0,replicas=1,minReadySeconds=35", "1.33.4"));
 
     [Fact]
     public async Task The_packaged_chart_has_the_restore_script()
