@@ -65,8 +65,8 @@ internal sealed class OnlyVoterGuard
     }
 
     /// <summary>
-    /// Returns true once if <c>zoo.cfg</c> must be rewritten, because an earlier release would still lead alone with it. Call it when the
-    /// ensemble has a leader. Until then, the file must stay as it is, in case the operator meant it.
+    /// Returns true once if <c>zoo.cfg</c> must be rewritten, because this server would lead alone with it after losing its data. Call it
+    /// when the ensemble has a leader. Until then, the file must stay as it is, in case the operator meant it.
     /// </summary>
     public bool TakeRewrite() => Interlocked.Exchange(ref _isRewriteDue, false);
 

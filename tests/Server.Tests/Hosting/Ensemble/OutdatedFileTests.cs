@@ -77,6 +77,22 @@ public sealed class OutdatedFileTests : IAsyncDisposable
         Assert.Equal(slip.HasFlag(Slip.ZooCfg) && voters is not [1], _hosts.LogOf(1).Contains("lead-alone", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_member_that_rejoined_with_an_outdated_file_does_not_lead_alone_after_it_loses_its_data()
+    {
+        await ApplyAsync(Change.Grown);
+        await _hosts.KillAsync(1);
+        Apply(Slip.ZooCfg | Slip.CleanFolder);
+        await _hosts.StartAsync(1);
+
+        // This also waits until the member has rewritten its zoo.cfg.
+        await _hosts.WaitForAsync(1, 2, 3);
+
+        Assert.False(await RedeployAsync(Slip.LostData | Slip.Initialize));
+        await _hosts.WaitForAsync(1, 2, 3);
+        await _hosts.WaitForZnodeAsync("/written");
+    }
+
     /// <summary>The member that is down may have the only other copy of a write that the emptied member acknowledged.</summary>
     [Fact]
     public async Task The_initialize_file_of_an_outdated_folder_gives_an_empty_member_no_vote()
