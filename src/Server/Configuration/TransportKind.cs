@@ -5,9 +5,6 @@ namespace Coordination.Server.Configuration;
 /// <summary>The transport for established connections of clients and members. Handshakes always use streams.</summary>
 internal enum TransportKind
 {
-    /// <summary>The name that version 0.1.0 used for the portable transport. It selects <see cref="Streams"/>.</summary>
-    Kestrel,
-
     /// <summary>One epoll thread, which also runs the event loop. Where epoll is unavailable, it selects <see cref="Streams"/>.</summary>
     Polling,
 

@@ -41,12 +41,19 @@ public static class CoordinationServerServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="configure">Configures the server, or null for the defaults: 127.0.0.1:2181, with data in <c>./data</c>.</param>
+    /// <param name="startEarly">
+    /// Whether the server starts as soon as the container creates a client, so that code which runs before the host starts can reach a
+    /// quorum that needs this member. The server's settings then cannot come from stored configuration. Null keeps the choice of an earlier
+    /// call. Without one, the server starts with the host.
+    /// </param>
     /// <returns><paramref name="services"/>, for chaining.</returns>
     public static IServiceCollection AddCoordinationServer(
-        this IServiceCollection services, Action<CoordinationServerOptions>? configure = null)
+        this IServiceCollection services, Action<CoordinationServerOptions>? configure = null, bool? startEarly = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddOptions<CoordinationServerOptions>().Configure(configure ?? (static _ => { }));
+        if (startEarly is { } isEarly)
+            services.AddSingleton(new HostedServerStart(isEarly));
 
         // Register the default, because some containers try to build an optional parameter whose class is not registered.
         services.TryAddSingleton(new HostedServerStart(IsEarly: false));
@@ -64,35 +71,13 @@ public static class CoordinationServerServiceCollectionExtensions
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="section">The configuration section. Settings that it omits keep their defaults.</param>
+    /// <param name="startEarly">Whether the server starts as soon as the container creates a client, as in the overload with a delegate.</param>
     /// <returns><paramref name="services"/>, for chaining.</returns>
-    public static IServiceCollection AddCoordinationServer(this IServiceCollection services, IConfiguration section)
+    public static IServiceCollection AddCoordinationServer(this IServiceCollection services, IConfiguration section, bool? startEarly = null)
     {
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddCoordinationServer(options => SectionReader.Read(section, options));
+        return services.AddCoordinationServer(options => SectionReader.Read(section, options), startEarly);
     }
-
-    /// <summary>Runs a server with settings from code, and chooses when it starts.</summary>
-    /// <param name="services">The host's services.</param>
-    /// <param name="configure">Configures the server, or null for the defaults.</param>
-    /// <param name="startEarly">
-    /// Whether the server starts as soon as the container creates a client, so that code which runs before the host starts can reach a
-    /// quorum that needs this member. The server's settings then cannot come from stored configuration.
-    /// </param>
-    /// <returns><paramref name="services"/>, for chaining.</returns>
-    public static IServiceCollection AddCoordinationServer(
-        this IServiceCollection services, Action<CoordinationServerOptions>? configure, bool startEarly) =>
-        services.AddCoordinationServer(configure).AddSingleton(new HostedServerStart(startEarly));
-
-    /// <summary>Runs a server with settings from a configuration section, and chooses when it starts.</summary>
-    /// <param name="services">The host's services.</param>
-    /// <param name="section">The configuration section. Settings that it omits keep their defaults.</param>
-    /// <param name="startEarly">
-    /// Whether the server starts as soon as the container creates a client, so that code which runs before the host starts can reach a
-    /// quorum that needs this member. The server's settings then cannot come from stored configuration.
-    /// </param>
-    /// <returns><paramref name="services"/>, for chaining.</returns>
-    public static IServiceCollection AddCoordinationServer(this IServiceCollection services, IConfiguration section, bool startEarly) =>
-        services.AddCoordinationServer(section).AddSingleton(new HostedServerStart(startEarly));
 
     /// <summary>
     /// Runs an embedded server for the lifetime of the host and registers its address. In the Development environment, and in one with

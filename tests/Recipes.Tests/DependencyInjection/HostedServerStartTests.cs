@@ -98,6 +98,21 @@ public sealed class HostedServerStartTests : IDisposable
         Assert.False(Directory.Exists(Data));
     }
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(false, false)]
+    public async Task A_later_call_changes_when_the_server_starts_only_if_it_says_so(bool? startEarly, bool isEarly)
+    {
+        HostApplicationBuilder builder = NewBuilder();
+        builder.Services.AddCoordinationServer(Section, startEarly: true).AddCoordinationServer(static _ => { }, startEarly).AddCoordination();
+        using IHost host = builder.Build();
+
+        bool awaitsHost = ClientOf(host).ConnectionProblem?.Contains("startEarly: true", StringComparison.Ordinal) == true;
+        await host.StartAsync();
+
+        Assert.Equal(isEarly, !awaitsHost);
+    }
+
     [Fact]
     public async Task The_option_is_named_only_until_the_server_starts_and_its_settings_are_not_read_before()
     {

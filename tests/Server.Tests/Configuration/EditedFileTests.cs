@@ -145,8 +145,17 @@ public sealed class EditedFileTests : IDisposable
     [InlineData("coordination.readers=2")]
     [InlineData("coordination.loop=owner")]
     [InlineData("coordination.inline=yes")]
-    public void Obsolete_setting_is_accepted_with_a_warning(string line) =>
-        Assert.Contains(line.Split('=')[0], Assert.Single(_files.Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
+    public void Removed_setting_is_reported_as_unknown(string line) =>
+        Assert.Contains($"'{line.Split('=')[0]}' is unknown", Assert.Single(_files.Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
+
+    [Fact]
+    public void Unknown_transport_is_refused_with_the_valid_names()
+    {
+        var refusal = Assert.Throws<ServerConfigurationException>(() => _files.Read("dataDir=/d\ncoordination.transport=kestrel\n"));
+
+        Assert.Contains("it must be polling, streams", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(TransportKind.Streams, _files.Read("dataDir=/d\ncoordination.transport=streams\n").Options.Transport);
+    }
 
     [Fact]
     public void Hash_sign_is_not_treated_as_a_comment_in_a_password_a_certificate_subject_or_the_middle_of_a_path()

@@ -32,7 +32,7 @@ public sealed class EnsembleMemberOptions
 
     /// <summary>
     /// The address at which the member serves clients with TLS: <c>host:port</c> or <c>port</c>. It overrides the member's
-    /// <see cref="ServerTlsOptions.Port"/>. All members must run Coordination 0.3.0 or Apache ZooKeeper 3.10, or later.
+    /// <see cref="ServerTlsOptions.Port"/>. All members must run Coordination, or Apache ZooKeeper 3.10 or later.
     /// </summary>
     /// <value>A port, a host and port, or null to use the member's own options. Default: null.</value>
     public string? SecureClientAddress { get; set; }

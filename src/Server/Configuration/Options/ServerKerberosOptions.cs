@@ -6,16 +6,9 @@ namespace Coordination.Server;
 /// </summary>
 public sealed class ServerKerberosOptions
 {
-    private string? _keytab;
-    private string? _keytabSetBy;
-
     /// <summary>The keytab file with the service's keys. It takes precedence over the JAAS file.</summary>
     /// <value>A file, or null to use the JAAS file. Default: null.</value>
-    public string? Keytab { get => _keytab; set => SetKeytab(value, nameof(Keytab)); }
-
-    /// <summary>Another name for <see cref="Keytab"/>. Setting either sets both, but an empty value does not clear the other.</summary>
-    /// <value>Default: null.</value>
-    public string? KeyTable { get => _keytab; set => SetKeytab(value, nameof(KeyTable)); }
+    public string? Keytab { get; set; }
 
     /// <summary>Whether a client's identity omits the host of its principal (<c>kerberos.removeHostFromPrincipal</c>).</summary>
     /// <value>Default: false.</value>
@@ -35,14 +28,4 @@ public sealed class ServerKerberosOptions
 
     /// <summary>The <c>krb5.conf</c> that names the default realm (<c>java.security.krb5.conf</c>), or null for the system's.</summary>
     internal string? ConfigurationFile { get; set; }
-
-    private void SetKeytab(string? value, string property)
-    {
-        // The configuration binder assigns both properties, even one that is empty or unchanged.
-        bool isSetByOther = !string.IsNullOrWhiteSpace(_keytab) && _keytabSetBy != property;
-        if (isSetByOther && (string.IsNullOrWhiteSpace(value) || value == _keytab))
-            return;
-
-        (_keytab, _keytabSetBy) = (value, property);
-    }
 }

@@ -30,9 +30,6 @@ internal static class IgnoredSettings
     /// <summary>The ignored keys. The first entry whose pattern matches a key applies.</summary>
     public static IReadOnlyList<UnsupportedSetting> Table { get; } =
     [
-        new("coordination.readers", "the event loop answers all reads"),
-        new("coordination.loop", "the thread that delivers an input always runs the event loop"),
-        new("coordination.inline", "the server no longer uses Kestrel for client connections"),
         new("syncEnabled", ObserverLog, "true,yes"),
         new("observer.syncEnabled", ObserverLog, "true,yes"),
         new("observerMaster.*", "an observer master uses the history that every member keeps: 8 MiB in memory, plus the log files"),

@@ -30,7 +30,7 @@ internal static class OperationSettings
     public static SettingGroup Measurement { get; } = new("Performance experiments",
     [
         Setting.Choice<TransportKind>("coordination.transport", o => o.Transport, (o, v) => o.Transport = v,
-            "The transport for the connections of clients and members. `kestrel` is an older name for `streams`.")
+            "The transport for the connections of clients and members.")
             with { Default = "polling on Linux, streams elsewhere" },
         Setting.Choice<SyncStrategy>("coordination.sync", o => o.Sync, (o, v) => o.Sync = v,
             "Where fsync runs. `thread` always uses a dedicated thread. `inplace` uses the event loop when no other work is waiting."),
