@@ -4,7 +4,7 @@ namespace Coordination.Protocol;
 /// A protocol extension that lets a client tell a slow member from a silent one. A client opts in by sending an <c>exists</c> for
 /// <see cref="OptInPath"/>. A Coordination member then sends one heartbeat at once, and more while the client's requests wait. A heartbeat
 /// is a reply header with <see cref="Xid"/>, followed by the member's heartbeat timeout and by how long the member has had no contact with
-/// a quorum, both in milliseconds. Release 0.4 sends only the timeout, and does not answer a <see cref="ServingProbe"/>.
+/// a quorum, both in milliseconds.
 /// </summary>
 internal static class MemberHeartbeats
 {

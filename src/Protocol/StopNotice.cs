@@ -8,7 +8,7 @@ namespace Coordination.Protocol;
 /// </summary>
 internal static class StopNotice
 {
-    /// <summary>"stop" in ASCII. It follows the <see cref="ConnectRequest"/> in its frame, where Apache and older servers ignore it.</summary>
+    /// <summary>"stop" in ASCII. It follows the <see cref="ConnectRequest"/> in its frame, where Apache ZooKeeper ignores it.</summary>
     public const int OptIn = 0x73746F70;
 
     private const int Xid = -65;

@@ -138,7 +138,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
 
         return target.DataLogDirectory is null && !RestoreSource.HasLog(target)
             ? $"{target.DataDirectory} had no transaction log. If this member has a dataLogDir, the previous data needs the logs there. "
-                + "The server moves them aside when it starts, but Apache ZooKeeper and release 0.1.1 would delete them."
+                + "The server moves them aside when it starts, but Apache ZooKeeper would delete them."
             : null;
     }
 

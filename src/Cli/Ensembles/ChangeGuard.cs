@@ -96,15 +96,15 @@ internal static class ChangeGuard
         {
             foreach (EnsembleServer server in status.Servers.Where(SplitCheck.IsServingMember))
             {
-                // A server reports every member's election address and, since 0.3.0, its own quorum port.
-                (string key, string listed) = server.Id == member.Id && server.Diagnostics.ContainsKey("own_address")
+                // A server reports every member's election address, and its own quorum port.
+                (string key, string listed) = server.Id == member.Id
                     ? ("own_address", $"{member.Addresses[0]}")
                     : (Invariant($"member.{member.Id}"), $"{member.Addresses[0].Election}");
                 if (server.Diagnostics.GetValueOrDefault(key) is { } used && used != listed)
                 {
                     throw RejectionError(
                         Invariant($"Server {server.Address} has member {member.Id} at {used}, and the change would overwrite that with {listed}. ")
-                        + "First give all members the same addresses in their files, and restart them with Coordination 0.3.0 or later.");
+                        + "First give all members the same addresses in their files, and restart them.");
                 }
             }
         }

@@ -30,7 +30,7 @@ internal sealed class AddMemberCommand : CliCommand
     private readonly Option<int?> _clientPort =
         new("--client-port") { Description = "The member's plain-text client port. Omit it if there is only TLS." };
     private readonly Option<int?> _tlsPort =
-        new("--tls-port") { Description = "The member's TLS client port, to list it for clients. All members and clients need 0.3.0 or later." };
+        new("--tls-port") { Description = "The member's TLS client port, to list it for clients. All members must run Coordination." };
     private readonly Option<bool> _observer = new("--observer") { Description = "Add a member that does not vote." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Change the addresses or the role of an existing member." };
     private readonly Option<bool> _force = Membership.ForceOption();

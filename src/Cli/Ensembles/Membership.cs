@@ -144,7 +144,7 @@ internal static class Membership
             "A majority of the new members is not following the leader. Start them first, and check that 'coordination status' shows the leader.",
         ErrorCode.ReconfigInProgress or ErrorCode.BadVersion => "Another change came first. Check 'coordination members list', and try again.",
         ErrorCode.BadArguments when ListsTlsPort(wanted) && wanted.Members.Count(static member => member.IsParticipant) > 1 =>
-            "To list a TLS port, every member must run Coordination 0.3.0 or later and be connected to the leader. Check 'coordination status'.",
+            "To list a TLS port, every member must run Coordination and be connected to the leader. Check 'coordination status'.",
         ErrorCode.BadArguments => "The server rejected the new list. Without standaloneEnabled=false, an ensemble needs at least two voters.",
         _ => null,
     };

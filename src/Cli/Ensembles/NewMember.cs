@@ -41,7 +41,7 @@ internal sealed class NewMember
         Ports = new(tlsPort, joining.Addresses[0].QuorumPort, joining.Addresses[0].ElectionPort, adminPort ?? Default(static other => other.AdminPort));
         RequireFreePorts(folder);
 
-        // Older clients cannot read a list with a TLS port, so the line has one only if the others do.
+        // Apache's clients before 3.10 cannot read a list with a TLS port, so the line has one only if the others do.
         bool listsTlsPort = current.Members.All(static member => member.SecureClientAddress is not null);
         Line = new(joining.Id, joining.Role, joining.Addresses, joining.ClientAddress)
         {

@@ -106,7 +106,7 @@ internal sealed partial class TransferCommand : CliCommand
         _ when answer.Status is HttpStatusCode.MethodNotAllowed or HttpStatusCode.NotFound
             || answer.Reply?.Error?.StartsWith("Unknown command", StringComparison.Ordinal) == true => new(
             ExitCodes.Rejected,
-            $"{answer.Url} cannot transfer leadership. It is an Apache server or an older version. Restart the leader instead."),
+            $"{answer.Url} cannot transfer leadership. It is an Apache server. Restart the leader instead."),
         { Reply: null } => new(ExitCodes.CannotConnect, $"{answer.Problem} Run 'coordination status' to see which member leads."),
         { Reply: var reply } => new(
             answer.Status == HttpStatusCode.BadRequest ? ExitCodes.Usage : ExitCodes.Rejected,

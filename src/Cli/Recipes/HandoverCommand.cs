@@ -13,7 +13,7 @@ internal sealed class HandoverCommand : CliCommand
     private readonly Option<TimeSpan?> _timeout = Formats.DurationOption("--timeout", "How long to wait for the new leader. The default is 30s.");
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Accept candidates of other libraries or of versions before 0.8.0, and a selector outside /leaders.",
+        Description = "Accept candidates of other libraries, and a selector outside /leaders.",
         Arity = ArgumentArity.Zero,
     };
 

@@ -9,7 +9,7 @@ internal static class RolloutText
     public const string StartRisk = "A new instance can fail to start without a fallback file.";
 
     public static string NoInstances(string root) =>
-        $"No running instance reports for {root}. Check --app, --root, --layout, --application and --profile. Applications on version 0.1 do not report.";
+        $"No running instance reports for {root}. Check --app, --root, --layout, --application and --profile.";
 
     public static string NameOf(RolloutState state) => state.ToString().ToLowerInvariant();
 

@@ -64,22 +64,20 @@ public sealed class DefaultQuotaTests
     }
 
     [Theory]
-    [InlineData(ServerRole.Leader, ServerRole.Follower, 100, "has reached its quota")]
-    [InlineData(ServerRole.Follower, ServerRole.Leader, 100, "would fail if older:2181 became the leader")]
-    [InlineData(ServerRole.Follower, ServerRole.Leader, 99, null)]
-    public void During_an_upgrade_the_warning_depends_on_the_release_that_leads(ServerRole olderRole, ServerRole newerRole, int znodes, string? expected)
+    [InlineData(100, 200, true)]
+    [InlineData(200, 100, false)]
+    public void The_warning_depends_on_the_limit_that_the_leader_reports(int onLeader, int onFollower, bool warns)
     {
-        Dictionary<string, string> older = new() { ["zk_a_application_znodes"] = $"{znodes}", ["zk_a_application_znodes_limit"] = "100" };
-        Dictionary<string, string> newer = new(older) { ["zk_a_application_znodes_limit"] = "200", ["zk_a_application_default_limit"] = "1" };
-        EnsembleServer[] servers =
-            [new() { Address = "older:2181", Role = olderRole, Metrics = older }, new() { Address = "newer:2181", Role = newerRole, Metrics = newer }];
+        static EnsembleServer Server(ServerRole role, int limit) => new()
+        {
+            Address = $"{role}:2181",
+            Role = role,
+            Metrics = new Dictionary<string, string> { ["zk_a_application_znodes"] = "100", ["zk_a_application_znodes_limit"] = $"{limit}" },
+        };
 
-        IEnumerable<Finding> findings = QuotaChecks.Run(new() { Servers = servers });
+        EnsembleServer[] servers = [Server(ServerRole.Follower, onFollower), Server(ServerRole.Leader, onLeader)];
 
-        if (expected is null)
-            Assert.Empty(findings);
-        else
-            Assert.Contains(expected, Assert.Single(findings).Message, StringComparison.Ordinal);
+        Assert.Equal(warns, QuotaChecks.Run(new() { Servers = servers }).Any());
     }
 
     [Theory]

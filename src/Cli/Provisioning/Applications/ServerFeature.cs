@@ -10,11 +10,11 @@ internal sealed class ServerFeature(string name, Func<EnsembleServer, bool> isEn
 {
     public static ServerFeature InheritedAcls { get; } = new(
         "inherited ACLs", AclTree.IsInheritedOn,
-        "Every member needs Coordination 0.3.0 or later with coordination.inheritAcls=true, and mntr in 4lw.commands.whitelist.");
+        "Every member needs Coordination with coordination.inheritAcls=true, and mntr in 4lw.commands.whitelist.");
 
     public static ServerFeature Revocation { get; } = new(
         "certificate revocation", static server => server.Metrics.ContainsKey("zk_revoked_certificates"),
-        "Every member needs Coordination 0.3.0 or later without coordination.ignoreRevocations, and mntr in 4lw.commands.whitelist.");
+        "Every member needs Coordination without coordination.ignoreRevocations, and mntr in 4lw.commands.whitelist.");
 
     public string Advice => advice;
 

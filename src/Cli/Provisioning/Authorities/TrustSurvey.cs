@@ -68,8 +68,8 @@ internal sealed record TrustSurvey(IReadOnlyList<MemberTrust> Members, IReadOnly
             if (error.ValueKind == JsonValueKind.Null)
                 return reply;
 
-            bool isOlder = error.ToString().StartsWith("Unknown command", StringComparison.Ordinal);
-            throw new CliException(ExitCodes.Rejected, isOlder ? "It needs a release of Coordination after 0.3.0." : $"The AdminServer answered: {error}.");
+            bool isApache = error.ToString().StartsWith("Unknown command", StringComparison.Ordinal);
+            throw new CliException(ExitCodes.Rejected, isApache ? "It needs to run Coordination." : $"The AdminServer answered: {error}.");
         }
         catch (HttpRequestException e)
         {

@@ -65,7 +65,7 @@ internal static class BackupAccess
         return context;
     }
 
-    /// <summary>One member suffices, because a backup tries each in turn, and an older member rejects the certificate.</summary>
+    /// <summary>One member suffices, because a backup tries each in turn.</summary>
     private static async Task RequireSupportAsync(Invocation call, EnsembleFolder folder, CancellationToken cancellationToken)
     {
         using CertificateAuthority authority = folder.OpenMemberAuthority();

@@ -72,7 +72,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
             StopCheck();
 
         bool mayBeShared = IsConnecting && isSuspect;
-        if (_lastHeartbeat.AnswersProbes && (_lacksQuorum || awaitsMember || mayBeShared))
+        if (_lastHeartbeat.IsKnown && (_lacksQuorum || awaitsMember || mayBeShared))
             _searchAt ??= (heartbeat.QuorumLostAt ?? now) + Patience;
         else
             StopSearch();
@@ -131,7 +131,7 @@ internal sealed class SilenceWatch(ClientSession session, AddressOrder addresses
     private HangCheck? CreateHangCheck(TimeSpan now)
     {
         bool isResuming = _connection is { Stage: ConnectionStage.Handshaking } && session.State == SessionState.Suspended;
-        if (!isResuming || !HasAlternatives || !_lastHeartbeat.AnswersProbes)
+        if (!isResuming || !HasAlternatives || !_lastHeartbeat.IsKnown)
             return null;
 
         // A busy event loop looks like a hung one, and another TLS handshake would add to the load. So the member gets as long as the session

@@ -54,7 +54,7 @@ internal static class ClientRisks
         {
             yield return new(
                 Severity.Note, "skipped", $"The certificates of the clients of {string.Join(", ", servers)} were not checked.",
-                "Only Coordination 0.4 or later reports them, with mntr or diag in 4lw.commands.whitelist.");
+                "Only Coordination reports them, with mntr or diag in 4lw.commands.whitelist.");
         }
     }
 

@@ -58,7 +58,7 @@ internal sealed record ConnectedClients(IReadOnlyList<ClientGroup> Groups, IRead
         "denied" => "the report needs a TLS connection with the certificate of the administrator, or of a person who may see all applications",
         _ when server.Role == ServerRole.NotServing => "there is no leader yet",
         _ when (server.Problem ?? server.DiagnosticsProblem) is not null => "there was no answer",
-        _ => "no report arrived. It needs Coordination 0.4 or later, with mntr or diag in 4lw.commands.whitelist",
+        _ => "no report arrived. It needs Coordination, with mntr or diag in 4lw.commands.whitelist",
     };
 
     private static IEnumerable<UnknownMember> NotAsked(EnsembleStatus status)

@@ -12,8 +12,8 @@ internal sealed record ApplicationSize(string Name, long Znodes, long Bytes, lon
     public bool HasDefaultLimit { get; init; }
 
     /// <summary>
-    /// Returns the sizes from the leader, which enforces the limits, or else from the most recent server that reports any. Older servers and
-    /// Apache's report none.
+    /// Returns the sizes from the leader, which enforces the limits, or else from the most recent server that reports any. Apache's
+    /// servers report none.
     /// </summary>
     public static ApplicationSize[] Of(EnsembleStatus status) =>
         status.Servers.OrderByDescending(static server => server.Role == ServerRole.Leader).ThenByDescending(static server => server.Zxid)

@@ -47,7 +47,7 @@ internal static class EnsembleChecks
         if (EnsembleRisks.Unverified(tolerance) is { } unverified)
         {
             yield return new(Severity.Note, "peers", unverified,
-                "A voter is verified shortly after it starts, if it runs Coordination 0.3 or later, allows mntr or diag, and answers the tool.");
+                "A voter is verified shortly after it starts, if it runs Coordination, allows mntr or diag, and answers the tool.");
         }
     }
 

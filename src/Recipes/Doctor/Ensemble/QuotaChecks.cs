@@ -17,8 +17,7 @@ internal static class QuotaChecks
 
     public static IEnumerable<Finding> Run(EnsembleStatus status)
     {
-        ApplicationSize[] sizes = ApplicationSize.Of(status);
-        foreach (ApplicationSize size in sizes)
+        foreach (ApplicationSize size in ApplicationSize.Of(status))
         {
             if (IsNear(size.Znodes, size.MaxZnodes))
                 yield return Near(size, size.Znodes >= size.MaxZnodes, Invariant($"{size.Znodes:N0} of {Quantities.Count(size.MaxZnodes!.Value, "znode")}"));
@@ -26,26 +25,9 @@ internal static class QuotaChecks
                 yield return Near(size, size.Bytes >= size.MaxBytes, $"{Quantities.Bytes(size.Bytes)} of {Quantities.Bytes(size.MaxBytes!.Value)}");
         }
 
-        foreach (Finding finding in OnOlderMembers(status, sizes))
-            yield return finding;
         if (status.Servers.Max(static server => ServerChecks.Metric(server, "quotas_nearly_full")) is > 0 and long others)
             yield return new(Severity.Warning, "quota", $"The usage of {Quantities.Count(others, "quota")} is 80% or more.", Advice) { Subject = Others };
     }
-
-    /// <summary>Release 0.4.0 enforces a default limit as a hard quota, and does not report that it is a default.</summary>
-    private static IEnumerable<Finding> OnOlderMembers(EnsembleStatus status, ApplicationSize[] sizes) =>
-        from server in status.Servers
-        where server.Role == ServerRole.Follower
-        from size in ApplicationSize.Of(server)
-        where size.Znodes >= size.MaxZnodes || size.Bytes >= size.MaxBytes
-        where ServerChecks.Metric(server, $"{size.Name}_application_default_limit") is null
-        where Array.Exists(sizes, current => current.Name == size.Name && current.HasDefaultLimit)
-        select new Finding(
-            Severity.Warning, "quota", $"The writes and locks of the application '{size.Name}' would fail if {server.Address} became the leader.",
-            "That member's release enforces a default limit as a hard quota. Upgrade it, or set a larger quota with 'coordination quota set'.")
-        {
-            Subject = size.Name,
-        };
 
     private static Finding Near(ApplicationSize size, bool isReached, string usage)
     {

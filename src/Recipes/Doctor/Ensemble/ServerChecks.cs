@@ -52,7 +52,7 @@ internal static class ServerChecks
         if (Names(status, static server => server is { Diagnostics.Count: 0, DiagnosticsProblem: null }) is [_, ..] unexplained)
         {
             yield return new(Severity.Note, "skipped", $"Settings and logged problems were not checked on {unexplained}.",
-                "Only Coordination 0.2 or later reports them, with mntr or diag in 4lw.commands.whitelist.");
+                "Only Coordination reports them, with mntr or diag in 4lw.commands.whitelist.");
         }
 
         if (Names(status, static server => server.Metrics.Count > 0 && Metric(server, "disk_free_bytes") is null) is [_, ..] older)

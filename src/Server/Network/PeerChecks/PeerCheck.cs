@@ -14,7 +14,7 @@ namespace Coordination.Server.Network.PeerChecks;
 /// </summary>
 internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : IElectionObserver, IAsyncDisposable
 {
-    /// <summary>Starts the word that announces the check. It follows the ensemble identity, where older servers ignore it.</summary>
+    /// <summary>Starts the word that announces the check. It follows the ensemble identity, where Apache ZooKeeper ignores it.</summary>
     private const string Announcement = " check=";
 
     private const int ProcessIdLength = 32;
@@ -215,11 +215,11 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
             }
             else if (contact.HasVoted)
             {
-                voter.Health.Unverified("It runs Apache ZooKeeper or a release before 0.3.0, which cannot be checked.");
+                voter.Health.Unverified("It runs Apache ZooKeeper, which cannot be checked.");
             }
             else if (contact.Connection is not null && IsObserver(myId))
             {
-                voter.Health.Unverified("It has not responded to this observer, which is normal for a release before 0.3.0.");
+                voter.Health.Unverified("It has not responded to this observer, which is normal for Apache ZooKeeper.");
             }
             else if (contact.ExplainSilence(myId, time) is { } cause)
             {
@@ -240,7 +240,7 @@ internal sealed class PeerCheck(long myId, ILogger logger, TimeProvider time) : 
             _scope.Stopping.ThrowIfCancellationRequested();
 
             // An outdated address can lead the check to another server than the one that votes.
-            bool isVoter = settings.Process is null || settings.Process == contact.Process;
+            bool isVoter = settings.Process == contact.Process;
             if (isVoter && settings.MemoryLimit is { } limit)
                 MemoryLimitReceived?.Invoke(member.Id, contact.Connection!, limit);
             health.Compared(_probe.Own.Compare(settings));

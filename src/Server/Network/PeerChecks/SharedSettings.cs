@@ -39,7 +39,7 @@ internal sealed class SharedSettings(long server, Dictionary<string, string> val
 
     public long Server => server;
 
-    /// <summary>The sender's <see cref="PeerCheck.Process"/>. Release 0.3.0 does not report it.</summary>
+    /// <summary>The sender's <see cref="PeerCheck.Process"/>.</summary>
     public string? Process => Find(ProcessKey);
 
     /// <summary>The memory limit in bytes: <see cref="long.MaxValue"/> if there is none, and null if the member did not report it.</summary>

@@ -100,17 +100,15 @@ public sealed class HungMemberTests
         AssertFirstAttemptsSucceed(network);
     }
 
-    [Theory]
-    [InlineData(0, 0)]
-    [InlineData(1500, 1)]
-    public void Apache_servers_and_older_members_get_no_serving_probe(int heartbeatMilliseconds, int livenessProbes)
+    [Fact]
+    public void Apache_servers_get_no_probe()
     {
-        VirtualNetwork network = Disconnect(secondsLeft: 3, new(TimeSpan.FromMilliseconds(heartbeatMilliseconds)));
+        VirtualNetwork network = Disconnect(secondsLeft: 3, default(MemberHeartbeat));
         network.Members[0].IsBlocked = true;
         network.Run(2.5);
 
         AssertFirstAttemptsSucceed(network);
-        Assert.Equal(livenessProbes, network.Clients.Max(static client => client.ProbeCount));
+        Assert.Equal(0, network.Clients.Max(static client => client.ProbeCount));
     }
 
     /// <summary>Returns clients of all members that have just lost their connections, with this much time until their deadline.</summary>

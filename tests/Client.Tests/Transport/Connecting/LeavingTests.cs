@@ -325,15 +325,9 @@ public sealed class LeavingTests
     [Theory]
     [InlineData("no other member")]
     [InlineData("no heartbeats")]
-    [InlineData("one address of release 0.4")]
     public void Clients_wait_for_a_silent_member_if_they_have(string reason)
     {
-        VirtualNetwork network = Connect(hasOneAddress: reason == "one address of release 0.4", reason switch
-        {
-            "no heartbeats" => default(MemberHeartbeat),
-            "one address of release 0.4" => new(TimeSpan.FromMilliseconds(1500)),
-            _ => null,
-        });
+        VirtualNetwork network = Connect(heartbeat: reason == "no heartbeats" ? default(MemberHeartbeat) : null);
 
         Array.ForEach(reason == "no other member" ? network.Members : network.Members[..1], static member => member.IsFrozen = true);
 

@@ -158,7 +158,7 @@ internal sealed class VirtualClient
         else if (probe.Kind == ProbeKind.Liveness && member.IsRunning)
             probe.Result = ProbeResult.Alive;
         else if (member.IsResponsive)
-            probe.Result = !member.Heartbeat.AnswersProbes ? ProbeResult.Closed : member.HasQuorum ? ProbeResult.Serving : ProbeResult.Alive;
+            probe.Result = !member.Heartbeat.IsKnown ? ProbeResult.Closed : member.HasQuorum ? ProbeResult.Serving : ProbeResult.Alive;
     }
 
     /// <summary>Closes the current connection or attempt.</summary>

@@ -7,7 +7,7 @@ internal sealed class VirtualMember
 {
     public TimeSpan RoundTrip { get; set; } = TimeSpan.FromMilliseconds(1);
 
-    public MemberHeartbeat Heartbeat { get; set; } = new(TimeSpan.FromMilliseconds(1500), AnswersProbes: true);
+    public MemberHeartbeat Heartbeat { get; set; } = new(TimeSpan.FromMilliseconds(1500));
 
     /// <summary>Whether the process is stopped. Its kernel still accepts connections.</summary>
     public bool IsFrozen { get; set; }
