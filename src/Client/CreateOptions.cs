@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Coordination.Protocol;
 
 namespace Coordination.Client;
@@ -72,6 +73,7 @@ public sealed record CreateOptions
     /// <see cref="TemporaryParentsUnder"/>, because the server would delete the value with them. Such a write throws
     /// <see cref="InvalidOperationException"/>.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public bool RefuseValuesInParents { get; init; }
 
     /// <summary>

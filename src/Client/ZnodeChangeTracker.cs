@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <inheritdoc cref="IZnodeChangeTracker"/>
-public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
+internal sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
 {
     private const int MaxPaths = 100_000;
 
@@ -19,12 +19,7 @@ public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
     private ZnodeChangeTracker(WatchedReads reads, ZnodePath[] roots, Action onChange) =>
         (_reads, _roots, _onChange, _history) = (reads, roots, onChange, reads.Validator.History);
 
-    /// <summary>Starts tracking. The roots do not have to exist.</summary>
-    /// <param name="client">The client whose session sets the watches.</param>
-    /// <param name="roots">The roots of the subtrees.</param>
-    /// <param name="onChange">A callback that runs on the thread pool when <see cref="TakeChanges"/> has a new result.</param>
-    /// <param name="cancellationToken">A token that cancels the start.</param>
-    /// <returns>The tracker, or <see langword="null"/> if the server has no recursive watches (ZooKeeper before 3.6).</returns>
+    /// <summary>Starts tracking, or returns null if the server has no recursive watches (ZooKeeper before 3.6).</summary>
     public static ValueTask<ZnodeChangeTracker?> TryStartAsync(
         CoordinationClient client, IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default)
     {

@@ -47,10 +47,14 @@ public readonly record struct Acl(Permissions Permissions, string? Scheme, strin
     public static readonly IReadOnlyList<Acl> Creator = [new(Permissions.All, "auth", "")];
 
     /// <inheritdoc/>
-    public static Acl Read(ref JuteReader reader) => new((Permissions)reader.ReadInt32(), ReadName(ref reader), ReadName(ref reader));
+    static Acl IJuteRecord<Acl>.Read(ref JuteReader reader) => Read(ref reader);
 
     /// <inheritdoc/>
-    public void Write(ref JuteWriter writer)
+    void IJuteRecord<Acl>.Write(ref JuteWriter writer) => Write(ref writer);
+
+    internal static Acl Read(ref JuteReader reader) => new((Permissions)reader.ReadInt32(), ReadName(ref reader), ReadName(ref reader));
+
+    internal void Write(ref JuteWriter writer)
     {
         writer.WriteInt32((int)Permissions);
         writer.WriteString(Scheme);

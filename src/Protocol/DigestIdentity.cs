@@ -7,7 +7,7 @@ namespace Coordination.Protocol;
 /// Computes identities for the <c>digest</c> scheme. The format is <c>user:base64(sha1(user:password))</c>, as in Apache ZooKeeper's
 /// <c>DigestAuthenticationProvider</c>.
 /// </summary>
-public static class DigestIdentity
+internal static class DigestIdentity
 {
     /// <summary>Computes the identity that appears in an ACL entry or on an authenticated connection.</summary>
     /// <param name="credentials">The UTF-8 bytes of <c>user:password</c>. If there is no colon, the whole value is the user name.</param>

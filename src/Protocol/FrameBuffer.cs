@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace Coordination.Protocol;
 
@@ -9,8 +8,7 @@ namespace Coordination.Protocol;
 /// serialized once and does not have to be measured first.
 /// </summary>
 /// <remarks>This type is not thread-safe. Dispose it to return its memory to the pool.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
+internal sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int MinTrimmed = 64 << 10;
 

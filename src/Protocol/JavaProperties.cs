@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
@@ -8,16 +7,14 @@ namespace Coordination.Protocol;
 /// <param name="Key">The unescaped key.</param>
 /// <param name="Value">The unescaped value, without trailing white space.</param>
 /// <param name="Line">The one-based number of the line on which the entry starts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PropertyEntry(string Key, string Value, int Line);
+internal readonly record struct PropertyEntry(string Key, string Value, int Line);
 
 /// <summary>Parses the Java properties format, which <c>zoo.cfg</c> and ensemble configurations use.</summary>
 /// <remarks>
 /// Comments start with <c>#</c> or <c>!</c>. A key ends at <c>=</c>, <c>:</c> or white space. A backslash escapes a character or, at the
 /// end of a line, continues the line. Parsing never fails.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class JavaProperties
+internal static class JavaProperties
 {
     /// <summary>Parses all entries in order. A key can occur more than once.</summary>
     /// <param name="text">The text to parse. It can be untrusted input from a peer.</param>

@@ -28,10 +28,15 @@ public readonly record struct ZnodeStat(
     long Pzxid) : IJuteRecord<ZnodeStat>
 {
     /// <summary>The serialized size, in bytes.</summary>
-    public const int Size = 68;
+    internal const int Size = 68;
 
     /// <inheritdoc/>
-    public static ZnodeStat Read(ref JuteReader reader) => new(
+    static ZnodeStat IJuteRecord<ZnodeStat>.Read(ref JuteReader reader) => Read(ref reader);
+
+    /// <inheritdoc/>
+    void IJuteRecord<ZnodeStat>.Write(ref JuteWriter writer) => Write(ref writer);
+
+    internal static ZnodeStat Read(ref JuteReader reader) => new(
         reader.ReadInt64(),
         reader.ReadInt64(),
         reader.ReadInt64(),
@@ -44,8 +49,7 @@ public readonly record struct ZnodeStat(
         reader.ReadInt32(),
         reader.ReadInt64());
 
-    /// <inheritdoc/>
-    public void Write(ref JuteWriter writer)
+    internal void Write(ref JuteWriter writer)
     {
         writer.WriteInt64(Czxid);
         writer.WriteInt64(Mzxid);

@@ -50,7 +50,7 @@ public sealed class ApiTests
             select type.Name;
         Assert.Equal(
             [
-                "Acl", "ClientInfo", "CreateMode", "DigestIdentity", "ErrorCode", "HostPort", "ICoordinationEndpoint", "MultiResult", "OpCode",
+                "Acl", "ClientInfo", "CreateMode", "ErrorCode", "HostPort", "ICoordinationEndpoint", "MultiResult", "OpCode",
                 "Permissions", "QuorumAddress", "QuorumConfiguration", "QuorumConfigurationException", "QuorumGroup", "QuorumMember",
                 "QuorumRole", "ZnodePath", "ZnodeStat", "Zxid",
             ],

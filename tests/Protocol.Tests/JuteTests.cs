@@ -42,7 +42,7 @@ public sealed class JuteTests
     [InlineData("7fffffff", JuteError.Oversized)]
     [InlineData("00000008", JuteError.Truncated)]
     [InlineData("000000", JuteError.Truncated)]
-    public void A_bad_length_is_reported_with_its_kind_and_offset(string hex, JuteError expected)
+    internal void A_bad_length_is_reported_with_its_kind_and_offset(string hex, JuteError expected)
     {
         JuteFormatException exception = Assert.Throws<JuteFormatException>(() =>
         {

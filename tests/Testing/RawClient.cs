@@ -11,7 +11,7 @@ namespace Coordination.Testing;
 /// A client that sends frames and records over a plain socket, without heartbeats, retries or reordering. Every wait has a long timeout, so
 /// that a silent server fails a test instead of hanging it.
 /// </summary>
-public sealed class RawClient : IDisposable
+internal sealed class RawClient : IDisposable
 {
     private readonly Socket _socket;
     private readonly FrameBuffer _output = new();
@@ -253,7 +253,7 @@ public sealed class RawClient : IDisposable
 }
 
 /// <summary>A reply or a watch notification. The body is empty if the header has an error.</summary>
-public sealed record RawReply(ReplyHeader Header, byte[] Body)
+internal sealed record RawReply(ReplyHeader Header, byte[] Body)
 {
     public static RawReply Parse(byte[] frame) => new(RawClient.ReadRecord<ReplyHeader>(frame), frame[ReplyHeader.Size..]);
 

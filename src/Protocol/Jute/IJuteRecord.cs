@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>Represents a protocol record, which is serialized as its fields in order, without a type tag or length.</summary>
 /// <typeparam name="TSelf">The type that implements this interface.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IJuteRecord<TSelf>
+internal interface IJuteRecord<TSelf>
     where TSelf : IJuteRecord<TSelf>
 {
     /// <summary>Reads a record.</summary>

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>Specifies why data could not be decoded as jute.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum JuteError
+internal enum JuteError
 {
     /// <summary>The data ends in the middle of a value.</summary>
     Truncated,
@@ -28,8 +25,7 @@ public enum JuteError
 /// <param name="error">The kind of error.</param>
 /// <param name="offset">The offset of the invalid value in the reader's input.</param>
 /// <param name="message">The message that describes the error.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class JuteFormatException(JuteError error, int offset, string message) : FormatException(OneLine(message))
+internal sealed class JuteFormatException(JuteError error, int offset, string message) : FormatException(OneLine(message))
 {
     /// <summary>Gets the kind of error.</summary>
     public JuteError Error { get; } = error;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Unicode;
@@ -11,8 +10,7 @@ namespace Coordination.Protocol;
 /// Reads jute, the record encoding of Apache ZooKeeper: big-endian integers, length-prefixed strings and buffers (where -1 means null), and
 /// count-prefixed vectors. Every length is checked against the limit and the remaining input before it is used.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct JuteReader
+internal ref struct JuteReader
 {
     /// <summary>Apache ZooKeeper's default for <c>jute.maxbuffer</c>: the maximum size of a string, buffer or frame, in bytes.</summary>
     public const int DefaultMaxBuffer = 0xfffff;

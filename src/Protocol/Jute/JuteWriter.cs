@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 
 namespace Coordination.Protocol;
@@ -9,8 +8,7 @@ namespace Coordination.Protocol;
 /// Writes jute to an <see cref="IBufferWriter{T}"/>. You must call <see cref="Flush"/> after the last field to commit the bytes to the
 /// buffer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct JuteWriter
+internal ref struct JuteWriter
 {
     private readonly IBufferWriter<byte> _output;
     private Span<byte> _span;

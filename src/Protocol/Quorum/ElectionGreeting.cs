@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 
 namespace Coordination.Protocol;
@@ -11,8 +10,7 @@ namespace Coordination.Protocol;
 /// </param>
 /// <param name="ServerId">The ID of the sender. Old observers send <see cref="AnonymousObserver"/>.</param>
 /// <param name="Addresses">The sender's election addresses. The receiver cannot connect to a wildcard address.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ElectionGreeting(long? ProtocolVersion, long ServerId, IReadOnlyList<HostPort> Addresses)
+internal readonly record struct ElectionGreeting(long? ProtocolVersion, long ServerId, IReadOnlyList<HostPort> Addresses)
 {
     /// <summary>The protocol version that ZooKeeper 3.5 and later support.</summary>
     public const long OneAddress = -65536;

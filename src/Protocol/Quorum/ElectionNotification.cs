@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>Specifies the state that a server reports in election notifications (Apache ZooKeeper <c>QuorumPeer.ServerState</c>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PeerState
+internal enum PeerState
 {
     /// <summary>The server is looking for a leader.</summary>
     Looking = 0,
@@ -32,8 +29,7 @@ public enum PeerState
 /// The format version, which affects how votes are compared. Version 2 includes a configuration; 0 and 1 do not.
 /// </param>
 /// <param name="Configuration">The sender's configuration as text, or <see langword="null"/> for versions before 2.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ElectionNotification(
+internal readonly record struct ElectionNotification(
     PeerState State,
     long Leader,
     Zxid Zxid,

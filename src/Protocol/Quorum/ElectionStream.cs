@@ -1,12 +1,10 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace Coordination.Protocol;
 
 /// <summary>Splits the data of an election connection into the length-prefixed messages that follow the greeting.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ElectionStream
+internal static class ElectionStream
 {
     /// <summary>The maximum message length, in bytes, as in Apache ZooKeeper. A longer message closes the connection.</summary>
     public const int MaxMessage = 512 * 1024;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>
@@ -13,8 +11,7 @@ namespace Coordination.Protocol;
 /// <param name="ConfigurationVersion">
 /// The version of the learner's committed configuration, or <see langword="null"/> for servers older than 3.5.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion, long? ConfigurationVersion) : IJuteRecord<LearnerInfo>
+internal readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion, long? ConfigurationVersion) : IJuteRecord<LearnerInfo>
 {
     /// <summary>The protocol version that Apache ZooKeeper servers send (ZAB 1.0).</summary>
     public const int ApacheVersion = 0x10000;
@@ -60,8 +57,7 @@ public readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion, l
 
 /// <summary>The data of <see cref="QuorumPacketType.LeaderInfo"/>.</summary>
 /// <param name="ProtocolVersion">The leader's protocol version. See <see cref="LearnerInfo"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeaderInfo(int ProtocolVersion) : IJuteRecord<LeaderInfo>
+internal readonly record struct LeaderInfo(int ProtocolVersion) : IJuteRecord<LeaderInfo>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 4;
@@ -77,8 +73,7 @@ public readonly record struct LeaderInfo(int ProtocolVersion) : IJuteRecord<Lead
 /// <param name="CurrentEpoch">
 /// The epoch of the last leader that the learner synchronized with, or -1 if it has already accepted the proposed epoch.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EpochPromise(int CurrentEpoch) : IJuteRecord<EpochPromise>
+internal readonly record struct EpochPromise(int CurrentEpoch) : IJuteRecord<EpochPromise>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 4;
@@ -100,8 +95,7 @@ public readonly record struct EpochPromise(int CurrentEpoch) : IJuteRecord<Epoch
 /// transaction.
 /// </summary>
 /// <param name="DesignatedLeader">The ID of the leader of the new configuration.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ActivationHeader(long DesignatedLeader) : IJuteRecord<ActivationHeader>
+internal readonly record struct ActivationHeader(long DesignatedLeader) : IJuteRecord<ActivationHeader>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 8;
@@ -120,8 +114,7 @@ public readonly record struct ActivationHeader(long DesignatedLeader) : IJuteRec
 /// <param name="SessionId">The client's session ID.</param>
 /// <param name="Cxid">The request ID that the client assigned.</param>
 /// <param name="Type">The operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ForwardedRequestHeader(long SessionId, int Cxid, OpCode Type) : IJuteRecord<ForwardedRequestHeader>
+internal readonly record struct ForwardedRequestHeader(long SessionId, int Cxid, OpCode Type) : IJuteRecord<ForwardedRequestHeader>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 16;

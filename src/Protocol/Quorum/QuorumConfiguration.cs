@@ -11,7 +11,7 @@ public sealed record QuorumGroup(long Id, IReadOnlyList<long> Members, long Weig
 
 /// <summary>
 /// An immutable, versioned list of the members of an ensemble. Its text form appears in <c>zoo.cfg.dynamic</c>, <c>/zookeeper/config</c>,
-/// election notifications and <see cref="QuorumPacketType.NewLeader"/> packets. This type does not count votes; the server does.
+/// election notifications and <c>NEWLEADER</c> packets. This type does not count votes; the server does.
 /// </summary>
 public sealed class QuorumConfiguration
 {
@@ -68,7 +68,7 @@ public sealed class QuorumConfiguration
     /// <exception cref="QuorumConfigurationException">
     /// The entries are not a valid configuration. The exception identifies the line.
     /// </exception>
-    public static QuorumConfiguration Parse(IEnumerable<PropertyEntry> entries) => new QuorumConfigurationReader().Read(entries);
+    internal static QuorumConfiguration Parse(IEnumerable<PropertyEntry> entries) => new QuorumConfigurationReader().Read(entries);
 
     /// <summary>Finds a member by its server ID.</summary>
     /// <param name="id">The server ID.</param>

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>An identity that a client has authenticated with on the server that forwards its request (the jute record <c>Id</c>).</summary>
 /// <param name="Scheme">The authentication scheme, for example <c>ip</c> or <c>digest</c>.</param>
 /// <param name="Id">The identity in the scheme's format.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AuthId(string? Scheme, string? Id) : IJuteRecord<AuthId>
+internal readonly record struct AuthId(string? Scheme, string? Id) : IJuteRecord<AuthId>
 {
     /// <summary>The minimum serialized size, in bytes: two empty strings.</summary>
     internal const int MinimumSize = 8;
@@ -30,8 +27,7 @@ public readonly record struct AuthId(string? Scheme, string? Id) : IJuteRecord<A
 /// <param name="Zxid">A zxid whose meaning depends on the type, or -1 if there is none.</param>
 /// <param name="Data">Data whose meaning depends on the type, or <see langword="null"/> if there is none.</param>
 /// <param name="AuthInfo">The client's identities for a <see cref="QuorumPacketType.Request"/>; otherwise, <see langword="null"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct QuorumPacket(
+internal readonly record struct QuorumPacket(
     QuorumPacketType Type,
     Zxid Zxid,
     byte[]? Data,

@@ -1,13 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Coordination.Protocol;
 
 /// <summary>A zero-copy view of a packet in a buffer. It is valid only as long as the buffer is.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct QuorumPacketView
+internal readonly ref struct QuorumPacketView
 {
     private readonly ReadOnlySpan<byte> _ids;
 
@@ -76,8 +74,7 @@ public readonly ref struct QuorumPacketView
 /// Reads packets from input that arrives in pieces. A packet has no length prefix, so its fields determine where it ends. A negative or
 /// oversized length is rejected as soon as it arrives, without waiting for the data or allocating memory for it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuorumPacketReader
+internal static class QuorumPacketReader
 {
     private const int ZxidOffset = 4;
     private const int DataLengthOffset = 12;

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>
 /// Specifies the type of a <see cref="QuorumPacket"/> (Apache ZooKeeper <c>Leader</c>). These are all the types up to ZooKeeper 3.10.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum QuorumPacketType
+internal enum QuorumPacketType
 {
     /// <summary>
     /// Learner to leader: a forwarded client request. The zxid is -1, and the data is a <see cref="ForwardedRequestHeader"/> followed by

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>
 /// Writes each type of quorum packet with the zxid and data that it requires. The methods do not allocate, and they copy log entries and
 /// requests once, directly to the output.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuorumPacketWriter
+internal static class QuorumPacketWriter
 {
     /// <summary>The zxid value (-1) for packets that do not have one.</summary>
     public static readonly Zxid NoZxid = new(-1);

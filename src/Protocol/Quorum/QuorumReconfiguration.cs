@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 
@@ -8,8 +7,7 @@ namespace Coordination.Protocol;
 /// Computes the configuration that results from a <see cref="ReconfigRequest"/>. It validates only the text. The leader checks whether
 /// enough voters remain and are connected.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class QuorumReconfiguration
+internal static class QuorumReconfiguration
 {
     /// <summary>
     /// Applies a request to a configuration. A complete new membership replaces all current members. Otherwise, leaving servers are removed

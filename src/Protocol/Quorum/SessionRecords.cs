@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>An entry in the response to a <see cref="QuorumPacketType.Ping"/>, which reports that a session's client was active.</summary>
 /// <param name="SessionId">The session ID.</param>
 /// <param name="TimeoutMilliseconds">The session timeout, in milliseconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SessionTouch(long SessionId, int TimeoutMilliseconds) : IJuteRecord<SessionTouch>
+internal readonly record struct SessionTouch(long SessionId, int TimeoutMilliseconds) : IJuteRecord<SessionTouch>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 12;
@@ -25,8 +22,7 @@ public readonly record struct SessionTouch(long SessionId, int TimeoutMillisecon
 /// <summary>
 /// Reads the <see cref="SessionTouch"/> records in a ping response. The records are consecutive and have no count prefix.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct SessionTouches
+internal ref struct SessionTouches
 {
     private JuteReader _reader;
 
@@ -55,8 +51,7 @@ public ref struct SessionTouches
 /// </summary>
 /// <param name="SessionId">The session ID.</param>
 /// <param name="TimeoutMilliseconds">The session timeout just negotiated with the client, in milliseconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevalidateRequest(long SessionId, int TimeoutMilliseconds) : IJuteRecord<RevalidateRequest>
+internal readonly record struct RevalidateRequest(long SessionId, int TimeoutMilliseconds) : IJuteRecord<RevalidateRequest>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 12;
@@ -75,8 +70,7 @@ public readonly record struct RevalidateRequest(long SessionId, int TimeoutMilli
 /// <summary>The data of the leader's <see cref="QuorumPacketType.Revalidate"/> packet.</summary>
 /// <param name="SessionId">The session ID.</param>
 /// <param name="IsValid">Whether the session is alive. If it is, the requesting server now owns it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevalidateResponse(long SessionId, bool IsValid) : IJuteRecord<RevalidateResponse>
+internal readonly record struct RevalidateResponse(long SessionId, bool IsValid) : IJuteRecord<RevalidateResponse>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 9;
@@ -99,8 +93,7 @@ public readonly record struct RevalidateResponse(long SessionId, bool IsValid) :
 /// <param name="Magic"><see cref="ExpectedMagic"/>. Any other value indicates the start of an unauthenticated connection.</param>
 /// <param name="Status">0 while authentication is in progress, 1 for success, or -1 for failure.</param>
 /// <param name="Token">The token of the SASL mechanism.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct QuorumAuthPacket(long Magic, int Status, byte[]? Token) : IJuteRecord<QuorumAuthPacket>
+internal readonly record struct QuorumAuthPacket(long Magic, int Status, byte[]? Token) : IJuteRecord<QuorumAuthPacket>
 {
     /// <summary>The value that identifies an authentication packet. No other packet starts with it.</summary>
     public const long ExpectedMagic = 0x5F24_3501_3501_EDCC;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>
@@ -11,8 +9,7 @@ namespace Coordination.Protocol;
 /// first checksum. It loads the file only after the signature that ends the stream has arrived. Receiving a snapshot of any size therefore
 /// needs no extra memory, and a partial snapshot is never applied.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotStreamScanner
+internal sealed class SnapshotStreamScanner
 {
     private const int SessionSize = 12;
     private const int AclIdSize = 8;

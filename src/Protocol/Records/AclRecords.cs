@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The request body of <see cref="OpCode.GetAcl"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetAclRequest(string Path) : IJuteRecord<GetAclRequest>
+internal readonly record struct GetAclRequest(string Path) : IJuteRecord<GetAclRequest>
 {
     /// <inheritdoc/>
     public static GetAclRequest Read(ref JuteReader reader) => new(reader.ReadStringNotNull());
@@ -17,8 +14,7 @@ public readonly record struct GetAclRequest(string Path) : IJuteRecord<GetAclReq
 /// <summary>The response body of <see cref="OpCode.GetAcl"/>.</summary>
 /// <param name="Acl">The ACL.</param>
 /// <param name="Stat">The metadata of the znode after the operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetAclResponse(IReadOnlyList<Acl>? Acl, ZnodeStat Stat) : IJuteRecord<GetAclResponse>
+internal readonly record struct GetAclResponse(IReadOnlyList<Acl>? Acl, ZnodeStat Stat) : IJuteRecord<GetAclResponse>
 {
     /// <inheritdoc/>
     public static GetAclResponse Read(ref JuteReader reader) => new(reader.ReadAcls(), ZnodeStat.Read(ref reader));
@@ -35,8 +31,7 @@ public readonly record struct GetAclResponse(IReadOnlyList<Acl>? Acl, ZnodeStat 
 /// <param name="Path">The full path on the server, including any chroot.</param>
 /// <param name="Acl">The ACL.</param>
 /// <param name="Version">The expected ACL version, or -1 to accept any version.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SetAclRequest(string Path, IReadOnlyList<Acl>? Acl, int Version) : IJuteRecord<SetAclRequest>
+internal readonly record struct SetAclRequest(string Path, IReadOnlyList<Acl>? Acl, int Version) : IJuteRecord<SetAclRequest>
 {
     /// <inheritdoc/>
     public static SetAclRequest Read(ref JuteReader reader) => new(
@@ -55,8 +50,7 @@ public readonly record struct SetAclRequest(string Path, IReadOnlyList<Acl>? Acl
 
 /// <summary>The response body of <see cref="OpCode.SetAcl"/>.</summary>
 /// <param name="Stat">The metadata of the znode after the operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SetAclResponse(ZnodeStat Stat) : IJuteRecord<SetAclResponse>
+internal readonly record struct SetAclResponse(ZnodeStat Stat) : IJuteRecord<SetAclResponse>
 {
     /// <inheritdoc/>
     public static SetAclResponse Read(ref JuteReader reader) => new(ZnodeStat.Read(ref reader));
@@ -69,8 +63,7 @@ public readonly record struct SetAclResponse(ZnodeStat Stat) : IJuteRecord<SetAc
 /// <param name="Type">Always 0. Servers ignore it.</param>
 /// <param name="Scheme">The authentication scheme, for example <c>digest</c>.</param>
 /// <param name="Credentials">The credentials in the scheme's format, for example <c>user:password</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AuthPacket(int Type, string? Scheme, byte[]? Credentials) : IJuteRecord<AuthPacket>
+internal readonly record struct AuthPacket(int Type, string? Scheme, byte[]? Credentials) : IJuteRecord<AuthPacket>
 {
     /// <inheritdoc/>
     public static AuthPacket Read(ref JuteReader reader) => new(reader.ReadInt32(), reader.ReadString(), reader.ReadBuffer());
@@ -86,8 +79,7 @@ public readonly record struct AuthPacket(int Type, string? Scheme, byte[]? Crede
 
 /// <summary>The request and response body of <see cref="OpCode.Sasl"/>.</summary>
 /// <param name="Token">A token of the negotiation, or <see langword="null"/> when the negotiation is complete.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SaslToken(byte[]? Token) : IJuteRecord<SaslToken>
+internal readonly record struct SaslToken(byte[]? Token) : IJuteRecord<SaslToken>
 {
     /// <inheritdoc/>
     public static SaslToken Read(ref JuteReader reader) => new(reader.ReadBuffer());
@@ -102,10 +94,14 @@ public readonly record struct SaslToken(byte[]? Token) : IJuteRecord<SaslToken>
 public readonly record struct ClientInfo(string Scheme, string User) : IJuteRecord<ClientInfo>
 {
     /// <inheritdoc/>
-    public static ClientInfo Read(ref JuteReader reader) => new(reader.ReadStringOrEmpty(), reader.ReadStringOrEmpty());
+    static ClientInfo IJuteRecord<ClientInfo>.Read(ref JuteReader reader) => Read(ref reader);
 
     /// <inheritdoc/>
-    public void Write(ref JuteWriter writer)
+    void IJuteRecord<ClientInfo>.Write(ref JuteWriter writer) => Write(ref writer);
+
+    internal static ClientInfo Read(ref JuteReader reader) => new(reader.ReadStringOrEmpty(), reader.ReadStringOrEmpty());
+
+    internal void Write(ref JuteWriter writer)
     {
         writer.WriteString(Scheme);
         writer.WriteString(User);
@@ -114,8 +110,7 @@ public readonly record struct ClientInfo(string Scheme, string User) : IJuteReco
 
 /// <summary>The response body of <see cref="OpCode.WhoAmI"/>.</summary>
 /// <param name="Identities">The identities of the connection, in no particular order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WhoAmIResponse(IReadOnlyList<ClientInfo>? Identities) : IJuteRecord<WhoAmIResponse>
+internal readonly record struct WhoAmIResponse(IReadOnlyList<ClientInfo>? Identities) : IJuteRecord<WhoAmIResponse>
 {
     /// <inheritdoc/>
     public static WhoAmIResponse Read(ref JuteReader reader)

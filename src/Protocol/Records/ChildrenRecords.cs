@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The request body of <see cref="OpCode.GetChildren"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
 /// <param name="Watch">Whether to set a one-shot watch.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetChildrenRequest(string Path, bool Watch) : IJuteRecord<GetChildrenRequest>
+internal readonly record struct GetChildrenRequest(string Path, bool Watch) : IJuteRecord<GetChildrenRequest>
 {
     /// <inheritdoc/>
     public static GetChildrenRequest Read(ref JuteReader reader) => new(reader.ReadStringNotNull(), reader.ReadBoolean());
@@ -21,8 +18,7 @@ public readonly record struct GetChildrenRequest(string Path, bool Watch) : IJut
 
 /// <summary>The response body of <see cref="OpCode.GetChildren"/>.</summary>
 /// <param name="Children">The names of the children (not their full paths), in no particular order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetChildrenResponse(IReadOnlyList<string>? Children) : IJuteRecord<GetChildrenResponse>
+internal readonly record struct GetChildrenResponse(IReadOnlyList<string>? Children) : IJuteRecord<GetChildrenResponse>
 {
     /// <inheritdoc/>
     public static GetChildrenResponse Read(ref JuteReader reader) => new(reader.ReadStrings());
@@ -34,8 +30,7 @@ public readonly record struct GetChildrenResponse(IReadOnlyList<string>? Childre
 /// <summary>The request body of <see cref="OpCode.GetChildren2"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
 /// <param name="Watch">Whether to set a one-shot watch.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetChildren2Request(string Path, bool Watch) : IJuteRecord<GetChildren2Request>
+internal readonly record struct GetChildren2Request(string Path, bool Watch) : IJuteRecord<GetChildren2Request>
 {
     /// <inheritdoc/>
     public static GetChildren2Request Read(ref JuteReader reader) => new(reader.ReadStringNotNull(), reader.ReadBoolean());
@@ -51,8 +46,7 @@ public readonly record struct GetChildren2Request(string Path, bool Watch) : IJu
 /// <summary>The response body of <see cref="OpCode.GetChildren2"/>.</summary>
 /// <param name="Children">The names of the children (not their full paths), in no particular order.</param>
 /// <param name="Stat">The metadata of the znode after the operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetChildren2Response(
+internal readonly record struct GetChildren2Response(
     IReadOnlyList<string>? Children,
     ZnodeStat Stat) : IJuteRecord<GetChildren2Response>
 {
@@ -69,8 +63,7 @@ public readonly record struct GetChildren2Response(
 
 /// <summary>The request body of <see cref="OpCode.GetAllChildrenNumber"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetAllChildrenNumberRequest(string Path) : IJuteRecord<GetAllChildrenNumberRequest>
+internal readonly record struct GetAllChildrenNumberRequest(string Path) : IJuteRecord<GetAllChildrenNumberRequest>
 {
     /// <inheritdoc/>
     public static GetAllChildrenNumberRequest Read(ref JuteReader reader) => new(reader.ReadStringNotNull());
@@ -81,8 +74,7 @@ public readonly record struct GetAllChildrenNumberRequest(string Path) : IJuteRe
 
 /// <summary>The response body of <see cref="OpCode.GetAllChildrenNumber"/>.</summary>
 /// <param name="Total">The number of descendants.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetAllChildrenNumberResponse(int Total) : IJuteRecord<GetAllChildrenNumberResponse>
+internal readonly record struct GetAllChildrenNumberResponse(int Total) : IJuteRecord<GetAllChildrenNumberResponse>
 {
     /// <inheritdoc/>
     public static GetAllChildrenNumberResponse Read(ref JuteReader reader) => new(reader.ReadInt32());
@@ -93,8 +85,7 @@ public readonly record struct GetAllChildrenNumberResponse(int Total) : IJuteRec
 
 /// <summary>The request body of <see cref="OpCode.GetEphemerals"/>.</summary>
 /// <param name="Prefix">A string prefix that paths must start with. Null, a blank string and <c>/</c> match all paths.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetEphemeralsRequest(string? Prefix) : IJuteRecord<GetEphemeralsRequest>
+internal readonly record struct GetEphemeralsRequest(string? Prefix) : IJuteRecord<GetEphemeralsRequest>
 {
     /// <inheritdoc/>
     public static GetEphemeralsRequest Read(ref JuteReader reader) => new(reader.ReadString());
@@ -105,8 +96,7 @@ public readonly record struct GetEphemeralsRequest(string? Prefix) : IJuteRecord
 
 /// <summary>The response body of <see cref="OpCode.GetEphemerals"/>.</summary>
 /// <param name="Paths">The paths of the calling session's ephemeral znodes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct GetEphemeralsResponse(IReadOnlyList<string>? Paths) : IJuteRecord<GetEphemeralsResponse>
+internal readonly record struct GetEphemeralsResponse(IReadOnlyList<string>? Paths) : IJuteRecord<GetEphemeralsResponse>
 {
     /// <inheritdoc/>
     public static GetEphemeralsResponse Read(ref JuteReader reader) => new(reader.ReadStrings());

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>
@@ -9,8 +7,7 @@ namespace Coordination.Protocol;
 /// <param name="Data">The znode data. Null is preserved and differs from empty data.</param>
 /// <param name="Acl">The ACL.</param>
 /// <param name="Mode">The create flags. The value is not validated.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CreateRequest(
+internal readonly record struct CreateRequest(
     string Path,
     byte[]? Data,
     IReadOnlyList<Acl>? Acl,
@@ -39,8 +36,7 @@ public readonly record struct CreateRequest(
 /// <param name="Acl">The ACL.</param>
 /// <param name="Mode">The create flags.</param>
 /// <param name="TimeToLive">The time to live, in milliseconds, from 1 to 2^40 - 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CreateTtlRequest(
+internal readonly record struct CreateTtlRequest(
     string Path,
     byte[]? Data,
     IReadOnlyList<Acl>? Acl,
@@ -68,8 +64,7 @@ public readonly record struct CreateTtlRequest(
 
 /// <summary>The response body of <see cref="OpCode.Create"/>.</summary>
 /// <param name="Path">The path of the created znode, including any sequence number.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CreateResponse(string Path) : IJuteRecord<CreateResponse>
+internal readonly record struct CreateResponse(string Path) : IJuteRecord<CreateResponse>
 {
     /// <inheritdoc/>
     public static CreateResponse Read(ref JuteReader reader) => new(reader.ReadStringOrEmpty());
@@ -83,8 +78,7 @@ public readonly record struct CreateResponse(string Path) : IJuteRecord<CreateRe
 /// </summary>
 /// <param name="Path">The path of the created znode, including any sequence number.</param>
 /// <param name="Stat">The metadata of the znode after the operation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Create2Response(string Path, ZnodeStat Stat) : IJuteRecord<Create2Response>
+internal readonly record struct Create2Response(string Path, ZnodeStat Stat) : IJuteRecord<Create2Response>
 {
     /// <inheritdoc/>
     public static Create2Response Read(ref JuteReader reader) => new(reader.ReadStringOrEmpty(), ZnodeStat.Read(ref reader));

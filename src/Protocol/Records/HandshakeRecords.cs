@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The handshake request, which is the first frame that a client sends on a connection.</summary>
@@ -13,8 +11,7 @@ namespace Coordination.Protocol;
 /// <param name="ReadOnly">
 /// Whether the client accepts a read-only server, or <see langword="null"/> if the client omits the field, as Go and older clients do.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ConnectRequest(
+internal readonly record struct ConnectRequest(
     int ProtocolVersion,
     long LastZxidSeen,
     int TimeoutMilliseconds,
@@ -56,8 +53,7 @@ public readonly record struct ConnectRequest(
 /// <param name="ReadOnly">
 /// Whether the server is read-only. It must be <see langword="null"/>, which omits the field, if the client omitted it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ConnectResponse(
+internal readonly record struct ConnectResponse(
     int ProtocolVersion,
     int TimeoutMilliseconds,
     long SessionId,

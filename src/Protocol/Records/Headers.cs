@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The header of every request after the handshake.</summary>
 /// <param name="Xid">The request ID, which the client chooses and the response echoes.</param>
 /// <param name="Type">The operation. The value is not validated.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RequestHeader(int Xid, OpCode Type) : IJuteRecord<RequestHeader>
+internal readonly record struct RequestHeader(int Xid, OpCode Type) : IJuteRecord<RequestHeader>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 8;
@@ -29,8 +26,7 @@ public readonly record struct RequestHeader(int Xid, OpCode Type) : IJuteRecord<
 /// operation.
 /// </param>
 /// <param name="Error">The result code.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReplyHeader(int Xid, long Zxid, ErrorCode Error) : IJuteRecord<ReplyHeader>
+internal readonly record struct ReplyHeader(int Xid, long Zxid, ErrorCode Error) : IJuteRecord<ReplyHeader>
 {
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 16;
@@ -48,8 +44,7 @@ public readonly record struct ReplyHeader(int Xid, long Zxid, ErrorCode Error) :
 }
 
 /// <summary>Defines the request IDs (xids) that are reserved for special messages.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WellKnownXid
+internal static class WellKnownXid
 {
     /// <summary>The xid of a watch event from the server.</summary>
     public const int Notification = -1;
@@ -66,8 +61,7 @@ public static class WellKnownXid
 
 /// <summary>The body of a response that contains only an error code, and of a failed operation in a multi.</summary>
 /// <param name="Error">The error code.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ErrorResponse(ErrorCode Error) : IJuteRecord<ErrorResponse>
+internal readonly record struct ErrorResponse(ErrorCode Error) : IJuteRecord<ErrorResponse>
 {
     /// <inheritdoc/>
     public static ErrorResponse Read(ref JuteReader reader) => new((ErrorCode)reader.ReadInt32());
@@ -79,8 +73,7 @@ public readonly record struct ErrorResponse(ErrorCode Error) : IJuteRecord<Error
 /// <summary>
 /// The empty body of <see cref="OpCode.Ping"/>, <see cref="OpCode.CloseSession"/> and <see cref="OpCode.WhoAmI"/> requests.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EmptyRecord : IJuteRecord<EmptyRecord>
+internal readonly record struct EmptyRecord : IJuteRecord<EmptyRecord>
 {
     /// <inheritdoc/>
     public static EmptyRecord Read(ref JuteReader reader) => default;

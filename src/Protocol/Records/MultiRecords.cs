@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The header that precedes each operation and each result of a multi, and that terminates both lists.</summary>
 /// <param name="Type">The operation, or -1 for a failed result and for the terminator.</param>
 /// <param name="Done">Whether this header terminates the list.</param>
 /// <param name="Error">The error code of a failed result. It is -1 in requests and in the terminator.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MultiHeader(OpCode Type, bool Done, int Error) : IJuteRecord<MultiHeader>
+internal readonly record struct MultiHeader(OpCode Type, bool Done, int Error) : IJuteRecord<MultiHeader>
 {
     /// <summary>The header that terminates a list.</summary>
     public static readonly MultiHeader End = new(OpCode.Error, Done: true, Error: -1);
@@ -35,8 +32,7 @@ public readonly record struct MultiHeader(OpCode Type, bool Done, int Error) : I
 /// <param name="Mode">The create flags.</param>
 /// <param name="Version">The expected version for a delete, set or check.</param>
 /// <param name="TimeToLive">The time to live for <see cref="OpCode.CreateTtl"/>, in milliseconds; otherwise, -1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MultiOperation(
+internal readonly record struct MultiOperation(
     OpCode Type,
     string Path,
     byte[]? Data = null,
@@ -49,8 +45,7 @@ public readonly record struct MultiOperation(
 /// The request body of <see cref="OpCode.Multi"/> (writes and checks) or <see cref="OpCode.MultiRead"/> (getData and getChildren).
 /// </summary>
 /// <param name="Operations">The operations in order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operations) : IJuteRecord<MultiRequest>
+internal readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operations) : IJuteRecord<MultiRequest>
 {
     /// <inheritdoc/>
     /// <exception cref="JuteFormatException">
@@ -183,8 +178,7 @@ public readonly record struct MultiResult(
 
 /// <summary>The response body of <see cref="OpCode.Multi"/> and <see cref="OpCode.MultiRead"/>.</summary>
 /// <param name="Results">One result per operation, in order.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MultiResponse(IReadOnlyList<MultiResult> Results) : IJuteRecord<MultiResponse>
+internal readonly record struct MultiResponse(IReadOnlyList<MultiResult> Results) : IJuteRecord<MultiResponse>
 {
     /// <inheritdoc/>
     public static MultiResponse Read(ref JuteReader reader)

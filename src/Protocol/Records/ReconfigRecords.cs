@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The request body of <see cref="OpCode.Reconfig"/>.</summary>
@@ -7,8 +5,7 @@ namespace Coordination.Protocol;
 /// <param name="LeavingServers">A comma-separated list of the IDs of the servers to remove.</param>
 /// <param name="NewMembers">The complete new membership, as an alternative to joining and leaving servers.</param>
 /// <param name="ExpectedConfigId">The version that the current configuration must have, or -1 to accept any version.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReconfigRequest(
+internal readonly record struct ReconfigRequest(
     string? JoiningServers,
     string? LeavingServers,
     string? NewMembers,

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace Coordination.Protocol;
 
 /// <summary>The body of a watch notification.</summary>
 /// <param name="Type">The type of the event.</param>
 /// <param name="State">The connection state. Servers always send <see cref="EventState.SyncConnected"/>.</param>
 /// <param name="Path">The full path on the server, including any chroot.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WatcherEvent(WatchEventType Type, EventState State, string Path) : IJuteRecord<WatcherEvent>
+internal readonly record struct WatcherEvent(WatchEventType Type, EventState State, string Path) : IJuteRecord<WatcherEvent>
 {
     /// <inheritdoc/>
     public static WatcherEvent Read(ref JuteReader reader) => new(
@@ -27,8 +24,7 @@ public readonly record struct WatcherEvent(WatchEventType Type, EventState State
 /// <summary>The request body of <see cref="OpCode.AddWatch"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
 /// <param name="Mode">The watch mode. The value is not validated.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AddWatchRequest(string Path, AddWatchMode Mode) : IJuteRecord<AddWatchRequest>
+internal readonly record struct AddWatchRequest(string Path, AddWatchMode Mode) : IJuteRecord<AddWatchRequest>
 {
     /// <inheritdoc/>
     public static AddWatchRequest Read(ref JuteReader reader) => new(
@@ -46,8 +42,7 @@ public readonly record struct AddWatchRequest(string Path, AddWatchMode Mode) : 
 /// <summary>The request body of <see cref="OpCode.CheckWatches"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
 /// <param name="Type">The type of watch.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CheckWatchesRequest(string Path, WatcherType Type) : IJuteRecord<CheckWatchesRequest>
+internal readonly record struct CheckWatchesRequest(string Path, WatcherType Type) : IJuteRecord<CheckWatchesRequest>
 {
     /// <inheritdoc/>
     public static CheckWatchesRequest Read(ref JuteReader reader) => new(
@@ -65,8 +60,7 @@ public readonly record struct CheckWatchesRequest(string Path, WatcherType Type)
 /// <summary>The request body of <see cref="OpCode.RemoveWatches"/>.</summary>
 /// <param name="Path">The full path on the server, including any chroot.</param>
 /// <param name="Type">The type of watch.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RemoveWatchesRequest(string Path, WatcherType Type) : IJuteRecord<RemoveWatchesRequest>
+internal readonly record struct RemoveWatchesRequest(string Path, WatcherType Type) : IJuteRecord<RemoveWatchesRequest>
 {
     /// <inheritdoc/>
     public static RemoveWatchesRequest Read(ref JuteReader reader) => new(
@@ -86,8 +80,7 @@ public readonly record struct RemoveWatchesRequest(string Path, WatcherType Type
 /// <param name="Data">The paths of data watches.</param>
 /// <param name="Exist">The paths of existence watches on znodes that do not exist.</param>
 /// <param name="Child">The paths of child watches.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SetWatches(
+internal readonly record struct SetWatches(
     long RelativeZxid,
     IReadOnlyList<string>? Data,
     IReadOnlyList<string>? Exist,
@@ -117,8 +110,7 @@ public readonly record struct SetWatches(
 /// <param name="Child">The paths of child watches.</param>
 /// <param name="Persistent">The paths of persistent watches.</param>
 /// <param name="PersistentRecursive">The paths of persistent recursive watches.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SetWatches2(
+internal readonly record struct SetWatches2(
     long RelativeZxid,
     IReadOnlyList<string>? Data,
     IReadOnlyList<string>? Exist,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Coordination.Protocol;
@@ -6,8 +5,7 @@ namespace Coordination.Protocol;
 /// <summary>The validity period of a certificate, and the rule by which clients, servers and tools warn of its end.</summary>
 /// <param name="NotBefore">When the certificate becomes valid.</param>
 /// <param name="NotAfter">When the certificate expires.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CertificateLifetime(DateTimeOffset NotBefore, DateTimeOffset NotAfter)
+internal readonly record struct CertificateLifetime(DateTimeOffset NotBefore, DateTimeOffset NotAfter)
 {
     /// <summary>Gets the start of the last tenth of the period, or of its last 30 days if that is later.</summary>
     /// <remarks>Automatic renewal comes earlier. For example, cert-manager renews a certificate when a third of its period is left.</remarks>

@@ -6,7 +6,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>Reads the applications that <c>coordination app add</c> has registered. A client with a chroot sees none.</summary>
-public static class ApplicationRegistry
+internal static class ApplicationRegistry
 {
     /// <summary>Gets the parent of new application roots, <c>/apps</c>. Its children that start with a colon are not applications.</summary>
     public static ZnodePath AppsPath { get; } = new("/apps");

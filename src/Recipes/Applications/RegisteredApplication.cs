@@ -7,4 +7,4 @@ namespace Coordination.Recipes;
 /// <param name="Root">The server path of its root znode, which is also its chroot.</param>
 /// <param name="Identities">The identities that it connects with, as <c>scheme:id</c>, such as <c>x509:CN=orders</c>.</param>
 /// <param name="Services">The names under <see cref="ApplicationRegistry.ServicesPath"/> at which only it may register instances.</param>
-public sealed record RegisteredApplication(string Name, ZnodePath Root, IReadOnlyList<string> Identities, IReadOnlyList<string> Services);
+internal sealed record RegisteredApplication(string Name, ZnodePath Root, IReadOnlyList<string> Identities, IReadOnlyList<string> Services);

@@ -5,7 +5,7 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Recipes;
 
 /// <summary>Finds configuration roots and their layouts, for tools that do not know an application's settings.</summary>
-public static class ConfigurationLocator
+internal static class ConfigurationLocator
 {
     /// <summary>Determines a root's layout from its data.</summary>
     /// <param name="client">The client.</param>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -13,6 +14,7 @@ public abstract class BindableOptions
     /// Tells the options which section they are bound to. .NET's configuration binder sets this property, and your code does not need it.
     /// It always returns <see langword="null"/>.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public IConfigurationSection? BindingMarker
     {
         get => null;

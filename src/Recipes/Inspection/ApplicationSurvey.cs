@@ -6,7 +6,7 @@ namespace Coordination.Recipes.Inspection;
 /// <summary>Describes the part of the <see cref="ApplicationRegistry"/> that a client can read. One bad record does not hide the others.</summary>
 /// <param name="Applications">The applications, ordered by name.</param>
 /// <param name="Damaged">The paths of the records that are not valid.</param>
-public sealed record ApplicationSurvey(IReadOnlyList<RegisteredApplication> Applications, IReadOnlyList<ZnodePath> Damaged)
+internal sealed record ApplicationSurvey(IReadOnlyList<RegisteredApplication> Applications, IReadOnlyList<ZnodePath> Damaged)
 {
     /// <summary>Reads the registry, and leaves out the records that the client has no permission to read.</summary>
     /// <param name="client">The client. With a chroot, it sees no applications.</param>

@@ -38,7 +38,7 @@ public sealed class ElectionMessageTests
     [InlineData("000000000000000600000002ffffffff", JuteError.NullText)]
     [InlineData("000000000000000600000002fffffffe", JuteError.NegativeLength)]
     [InlineData("0000000000000006000000027fffffff", JuteError.Truncated)]
-    public void Reading_a_corrupt_election_notification_fails(string rest, JuteError expected) =>
+    internal void Reading_a_corrupt_election_notification_fails(string rest, JuteError expected) =>
         Assert.Equal(expected, Assert.Throws<JuteFormatException>(() => ElectionNotification.Read(Convert.FromHexString(Vote + rest))).Error);
 
     [Fact]

@@ -63,7 +63,7 @@ public sealed class QuorumPacketReaderTests
     [InlineData(16, int.MaxValue, JuteError.Oversized)]
     [InlineData(20, -2, JuteError.NegativeLength)]
     [InlineData(20, Limit + 1, JuteError.Oversized)]
-    public void A_length_out_of_bounds_is_rejected_before_the_data_arrives(int offset, int length, JuteError expected)
+    internal void A_length_out_of_bounds_is_rejected_before_the_data_arrives(int offset, int length, JuteError expected)
     {
         byte[] bytes = new byte[offset + sizeof(int)];
         if (offset > 16)

@@ -73,7 +73,7 @@ public sealed class SnapshotStreamScannerTests
     [InlineData("0000000000000000000000012f0000000b", JuteError.InvalidValue)]
     [InlineData("0000000000000000000000012f0000000a42656e57617348657266", JuteError.InvalidValue)]
     [InlineData("0000000000000001000000000000000100000001000000007fffffff", JuteError.Oversized)]
-    public void An_invalid_snapshot_is_rejected_as_soon_as_the_error_is_detectable(string hex, JuteError expected)
+    internal void An_invalid_snapshot_is_rejected_as_soon_as_the_error_is_detectable(string hex, JuteError expected)
     {
         byte[] bytes = Convert.FromHexString(hex);
         var scanner = new SnapshotStreamScanner();

@@ -28,26 +28,21 @@ public sealed class WatchOperationTests
         Assert.Equal([(WatchEventType.NodeCreated, "/absent")], _client.Events());
     }
 
-    public static TheoryData<string, WatcherType, bool> WatchSets => new()
-    {
-        { "data", WatcherType.Data, true },
-        { "data", WatcherType.Children, false },
-        { "data", WatcherType.Persistent, false },
-        { "data", WatcherType.Any, true },
-        { "children", WatcherType.Children, true },
-        { "children", WatcherType.Data, false },
-        { "persistent", WatcherType.Persistent, true },
-        { "persistent", WatcherType.PersistentRecursive, false },
-        { "persistent", WatcherType.Any, true },
-        { "recursive", WatcherType.PersistentRecursive, true },
-        { "recursive", WatcherType.Persistent, false },
-        { "recursive", WatcherType.Data, false },
-        { "none", WatcherType.Any, false },
-    };
-
     [Theory]
-    [MemberData(nameof(WatchSets))]
-    public void CheckWatches_and_RemoveWatches_match_only_watches_of_the_given_type(string held, WatcherType type, bool found)
+    [InlineData("data", WatcherType.Data, true)]
+    [InlineData("data", WatcherType.Children, false)]
+    [InlineData("data", WatcherType.Persistent, false)]
+    [InlineData("data", WatcherType.Any, true)]
+    [InlineData("children", WatcherType.Children, true)]
+    [InlineData("children", WatcherType.Data, false)]
+    [InlineData("persistent", WatcherType.Persistent, true)]
+    [InlineData("persistent", WatcherType.PersistentRecursive, false)]
+    [InlineData("persistent", WatcherType.Any, true)]
+    [InlineData("recursive", WatcherType.PersistentRecursive, true)]
+    [InlineData("recursive", WatcherType.Persistent, false)]
+    [InlineData("recursive", WatcherType.Data, false)]
+    [InlineData("none", WatcherType.Any, false)]
+    internal void CheckWatches_and_RemoveWatches_match_only_watches_of_the_given_type(string held, WatcherType type, bool found)
     {
         _other.GetData("/", watch: true);
         _other.AddWatch("/", AddWatchMode.Persistent);
@@ -218,7 +213,7 @@ public sealed class WatchOperationTests
     [Theory]
     [InlineData(AddWatchMode.Persistent)]
     [InlineData(AddWatchMode.PersistentRecursive)]
-    public void AddWatch_without_read_permission_is_accepted_but_sends_no_events(AddWatchMode mode)
+    internal void AddWatch_without_read_permission_is_accepted_but_sends_no_events(AddWatchMode mode)
     {
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);
         Assert.Equal(ErrorCode.Ok, _client.AddWatch("/hidden", mode).Error);

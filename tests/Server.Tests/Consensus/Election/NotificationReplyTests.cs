@@ -10,7 +10,7 @@ public sealed class NotificationReplyTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void LOOKING_voter_receives_a_reply_with_the_leader_and_the_round_in_which_it_was_elected(PeerState state)
+    internal void LOOKING_voter_receives_a_reply_with_the_leader_and_the_round_in_which_it_was_elected(PeerState state)
     {
         LeaderElection election = Settled(state);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 40)), 0);
@@ -24,7 +24,7 @@ public sealed class NotificationReplyTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Non_voter_receives_a_reply_with_the_leader_and_the_current_election_round(PeerState state)
+    internal void Non_voter_receives_a_reply_with_the_leader_and_the_current_election_round(PeerState state)
     {
         LeaderElection election = Settled(state);
         election.Receive(9, NotificationOf(PeerState.Looking, Vote(long.MinValue)), 0);
@@ -48,7 +48,7 @@ public sealed class NotificationReplyTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Notification_from_a_server_that_is_not_in_the_LOOKING_state_gets_no_reply(PeerState sender)
+    internal void Notification_from_a_server_that_is_not_in_the_LOOKING_state_gets_no_reply(PeerState sender)
     {
         foreach (LeaderElection election in new[] { Settled(PeerState.Leading), StartedElection(1) })
         {

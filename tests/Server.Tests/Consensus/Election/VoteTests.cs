@@ -29,7 +29,7 @@ public sealed class VoteTests
     [InlineData(PeerState.Looking, PeerState.Looking)]
     [InlineData(PeerState.Looking, PeerState.Following)]
     [InlineData(PeerState.Leading, PeerState.Looking)]
-    public void Two_votes_agree_only_if_all_fields_match_when_either_sender_is_LOOKING(PeerState one, PeerState other)
+    internal void Two_votes_agree_only_if_all_fields_match_when_either_sender_is_LOOKING(PeerState one, PeerState other)
     {
         Vote vote = Ballots.Vote(3, epoch: 2, counter: 5, round: 4);
         Assert.True(Supports(vote, vote));

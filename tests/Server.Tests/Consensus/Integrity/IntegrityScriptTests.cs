@@ -176,7 +176,7 @@ public sealed class IntegrityScriptTests
     [InlineData(1, PeerState.Leading, 0, 1, false)]
     [InlineData(4, PeerState.Looking, ElectionNotification.NoVote, ElectionNotification.NoVote, false)]
     [InlineData(1, PeerState.Looking, -1, 0, true)]
-    public void Members_without_data_elect_no_leader_while_another_member_has_data(
+    internal void Members_without_data_elect_no_leader_while_another_member_has_data(
         long sid, PeerState state, long zxid, long epoch, bool leads)
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1);

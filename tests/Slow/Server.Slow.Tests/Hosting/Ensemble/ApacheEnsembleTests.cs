@@ -11,7 +11,7 @@ public sealed class ApacheEnsembleTests
     [Theory]
     [InlineData(1, 2, 3, PeerState.Following)]
     [InlineData(9, 1, 2, PeerState.Leading)]
-    public async Task A_mixed_ensemble_replicates_the_same_tree_under_an_Apache_or_a_Coordination_leader(
+    internal async Task A_mixed_ensemble_replicates_the_same_tree_under_an_Apache_or_a_Coordination_leader(
         long coordination, long second, long third, PeerState role)
     {
         Dictionary<long, int> clientPorts = new() { [second] = LoopbackPort.Free(), [third] = LoopbackPort.Free() };
