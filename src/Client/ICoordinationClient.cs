@@ -24,19 +24,19 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     IObservable<SessionChange> SessionChanges { get; }
 
     /// <summary>Gets how long a call waits for a connection. See <see cref="CoordinationOptions.OperationTimeout"/>.</summary>
-    TimeSpan OperationTimeout => new CoordinationOptions().OperationTimeout;
+    TimeSpan OperationTimeout { get; }
 
     /// <summary>Gets the size of the largest response that the client accepts. See <see cref="CoordinationOptions.MaxReplySize"/>.</summary>
-    int MaxReplySize => new CoordinationOptions().MaxReplySize;
+    int MaxReplySize { get; }
 
-    /// <summary>Gets the size of the largest request that the client sends, or <see cref="int.MaxValue"/> if a substitute does not say.</summary>
-    int MaxRequestSize => int.MaxValue;
+    /// <summary>Gets the size of the largest request that the client sends. See <see cref="CoordinationOptions.MaxRequestSize"/>.</summary>
+    int MaxRequestSize { get; }
 
     /// <summary>Gets the results of the latest connection attempts, or <see langword="null"/> while the client is connected.</summary>
-    string? ConnectionProblem => null;
+    string? ConnectionProblem { get; }
 
     /// <summary>Gets access to <see cref="CoordinationOptions.SharedServicesPath"/>, or <see langword="null"/> if it is not set.</summary>
-    SharedServices? SharedServices => Session?.SharedServices;
+    SharedServices? SharedServices { get; }
 
     /// <summary>Waits until the client is connected.</summary>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
@@ -255,8 +255,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <param name="options">The timeout and the level of detail, or <see langword="null"/> to use the defaults.</param>
     /// <param name="cancellationToken">A token that cancels the requests.</param>
     /// <returns>The status of each server, or the reason why it did not answer.</returns>
-    ValueTask<EnsembleStatus> GetEnsembleStatusAsync(EnsembleStatusOptions? options = null, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException("This client cannot ask servers for their status.");
+    ValueTask<EnsembleStatus> GetEnsembleStatusAsync(EnsembleStatusOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Changes the members of the ensemble.</summary>
     /// <remarks>
@@ -310,23 +309,15 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <param name="cancellationToken">A token that cancels the wait and removes the watch.</param>
     /// <returns>The parent's children directly after the delete, or <see langword="null"/> if the caller has to list them.</returns>
     /// <exception cref="SessionLostException">The session ended during the wait, so the caller's ephemeral znodes are lost.</exception>
-    async ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default)
-    {
-        await LeaveContext.Now();
-        await WaitUntilDeletedAsync(path, cancellationToken);
-        return null;
-    }
+    ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default);
 
     /// <summary>Starts recording which znodes in some subtrees change.</summary>
     /// <param name="roots">The roots of the subtrees. They do not have to exist.</param>
     /// <param name="onChange">A callback that runs on the thread pool when the tracker has a new result.</param>
     /// <param name="cancellationToken">A token that cancels the start.</param>
-    /// <returns>
-    /// The tracker, or <see langword="null"/> if the server has no recursive watches (ZooKeeper before 3.6). The default implementation
-    /// returns <see langword="null"/>.
-    /// </returns>
+    /// <returns>The tracker, or <see langword="null"/> if the server has no recursive watches (ZooKeeper before 3.6).</returns>
     ValueTask<IZnodeChangeTracker?> TryTrackChangesAsync(
-        IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default) => default;
+        IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Declares that the caller depends on the session staying alive. While at least one such hold is active, the client sends heartbeats
@@ -339,10 +330,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Declares that the caller is queued with an ephemeral znode, as a lock waiter is, and will depend on the session later.
     /// </summary>
-    /// <remarks>
-    /// <see cref="CoordinationClient.DetachAsync"/> is refused during the wait. The default implementation calls <see cref="HoldSession"/>,
-    /// which makes every heartbeat a transaction, so a decorator should forward this member.
-    /// </remarks>
+    /// <remarks><see cref="CoordinationClient.DetachAsync"/> is refused during the wait.</remarks>
     /// <returns>The reservation. Dispose it when the wait ends.</returns>
-    ISessionReservation ReserveSession() => new HoldingReservation(this);
+    ISessionReservation ReserveSession();
 }

@@ -61,7 +61,7 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// </summary>
     internal string Chroot { get; init; } = "";
 
-    /// <summary>Stored on the session for the same reason as <see cref="Chroot"/>.</summary>
+    /// <summary>Stored on the session, so that the client and its views share it.</summary>
     internal SharedServices? SharedServices { get; set; }
 
     /// <summary>A client of this session that has no chroot.</summary>

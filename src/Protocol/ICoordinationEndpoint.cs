@@ -14,22 +14,18 @@ public interface ICoordinationEndpoint
     string ConnectionString { get; }
 
     /// <summary>Gets a value indicating whether the server discards its data when it is disposed, as a test's server does.</summary>
-    bool IsTemporary => false;
+    bool IsTemporary { get; }
 
     /// <summary>
     /// Starts the server now if it is waiting for the host to start. A client calls this method on first use, which can be before the host
-    /// starts. <see cref="Ready"/> reports the result. Other implementations can ignore the call.
+    /// starts. <see cref="Ready"/> reports the result.
     /// </summary>
-    void EnsureStarted()
-    {
-    }
+    void EnsureStarted();
 
     /// <summary>
     /// Registers a client before it connects. When the server stops because the process is exiting, it disposes the registered clients
-    /// first, so that their sessions close gracefully. Other implementations can ignore the call.
+    /// first, so that their sessions close gracefully.
     /// </summary>
     /// <param name="client">The client. Other code can also dispose it, earlier or concurrently.</param>
-    void Attach(IAsyncDisposable client)
-    {
-    }
+    void Attach(IAsyncDisposable client);
 }

@@ -39,8 +39,7 @@ public interface IGroupProvider
     /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The partitioner.</returns>
     [OverloadResolutionPriority(-1)]
-    IPartitioner CreatePartitioner(string name, IObservable<IEnumerable<string>> partitions, LockOptions? options = null) =>
-        throw new NotSupportedException("This provider supports only a fixed set of partitions.");
+    IPartitioner CreatePartitioner(string name, IObservable<IEnumerable<string>> partitions, LockOptions? options = null);
 }
 
 internal sealed class GroupProvider(RecipeContext context, ZnodePath basePath) : IGroupProvider

@@ -9,4 +9,14 @@ internal sealed class AbsentEndpoint(BuildTool tool) : ICoordinationEndpoint
         new ConnectionUnavailableException($"No server is configured for {tool.Name}. Set ConnectionStrings:Coordination to use one."));
 
     public string ConnectionString => "";
+
+    public bool IsTemporary => false;
+
+    public void EnsureStarted()
+    {
+    }
+
+    public void Attach(IAsyncDisposable client)
+    {
+    }
 }

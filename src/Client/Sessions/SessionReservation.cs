@@ -56,15 +56,3 @@ internal sealed class SessionReservation : ISessionReservation
         _reserved.Dispose();
     }
 }
-
-/// <summary>The default reservation. It holds the session during the whole wait, so it never needs a confirmation.</summary>
-internal sealed class HoldingReservation(ICoordinationClient client) : ISessionReservation
-{
-    private readonly IDisposable _hold = client.HoldSession();
-
-    public IDisposable TryHold() => client.HoldSession();
-
-    public ValueTask ConfirmAsync(CancellationToken cancellationToken = default) => default;
-
-    public void Dispose() => _hold.Dispose();
-}

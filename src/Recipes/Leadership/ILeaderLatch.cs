@@ -55,9 +55,7 @@ public interface ILeaderLatch : IAsyncDisposable
     /// sessions, fails if read permission is denied, and completes when the latch or the client is disposed.
     /// </remarks>
     /// <returns>The sequence of views.</returns>
-    /// <exception cref="NotSupportedException">A custom latch does not implement this method.</exception>
-    IObservable<LeaderView> ObserveLeader() =>
-        throw new NotSupportedException(OneLine($"{GetType().Name} cannot watch the leader. Implement {nameof(ObserveLeader)} in it."));
+    IObservable<LeaderView> ObserveLeader();
 
     /// <summary>
     /// Asks the current leader to resign by canceling its <see cref="LeaderTerm.EndRequestedToken"/>. Curator leaders ignore the request.

@@ -64,8 +64,5 @@ public interface IDistributedLockProvider
     /// <param name="maximumHoldTime">The time after which a holder's work is canceled, or <see langword="null"/> for no limit.</param>
     /// <returns>The new provider. This provider is not changed.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The time is not positive, or is longer than 49 days.</exception>
-    /// <exception cref="NotSupportedException">A custom provider does not implement this method.</exception>
-    IDistributedLockProvider WithMaximumHoldTime(TimeSpan? maximumHoldTime) =>
-        throw new NotSupportedException(OneLine(
-            $"{GetType().Name} cannot limit the hold time. Implement {nameof(WithMaximumHoldTime)} in it."));
+    IDistributedLockProvider WithMaximumHoldTime(TimeSpan? maximumHoldTime);
 }

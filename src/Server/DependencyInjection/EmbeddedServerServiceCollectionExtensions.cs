@@ -20,5 +20,13 @@ public static class EmbeddedServerServiceCollectionExtensions
     private sealed record RunningServer(string ConnectionString, bool Authenticates, bool IsTemporary) : IEmbeddedEndpoint
     {
         public Task Ready => Task.CompletedTask;
+
+        public void EnsureStarted()
+        {
+        }
+
+        public void Attach(IAsyncDisposable client)
+        {
+        }
     }
 }

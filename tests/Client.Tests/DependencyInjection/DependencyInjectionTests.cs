@@ -185,6 +185,16 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
 
         public string ConnectionString => _ready.Task.IsCompleted ? connectionString : throw new InvalidOperationException();
 
+        public bool IsTemporary => false;
+
         public void Start() => _ready.SetResult();
+
+        public void EnsureStarted()
+        {
+        }
+
+        public void Attach(IAsyncDisposable client)
+        {
+        }
     }
 }

@@ -136,6 +136,12 @@ public sealed class StreamEndTests
 
         public string ConnectionString => "127.0.0.1:1";
 
+        public bool IsTemporary => false;
+
+        public void EnsureStarted()
+        {
+        }
+
         public void Attach(IAsyncDisposable client) => attached(client);
     }
 }

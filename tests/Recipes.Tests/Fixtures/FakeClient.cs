@@ -32,6 +32,12 @@ internal sealed class FakeClient : ICoordinationClient
     /// </summary>
     public TimeSpan OperationTimeout => Hang.Limit;
 
+    public int MaxReplySize { get; } = new CoordinationOptions().MaxReplySize;
+
+    public int MaxRequestSize => int.MaxValue;
+
+    public SharedServices? SharedServices => null;
+
     public string? ConnectionProblem { get; set; }
 
     /// <summary>Runs before an operation takes effect, and receives the operation's name and path.</summary>
@@ -291,6 +297,18 @@ internal sealed class FakeClient : ICoordinationClient
         }
     }
 
+    public async ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default)
+    {
+        await WaitUntilDeletedAsync(path, cancellationToken);
+        return null;
+    }
+
+    public ValueTask<IZnodeChangeTracker?> TryTrackChangesAsync(
+        IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default) => default;
+
+    public ValueTask<EnsembleStatus> GetEnsembleStatusAsync(EnsembleStatusOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     public ValueTask<QuorumConfiguration?> GetConfigAsync(CancellationToken cancellationToken = default) => ValueTask.FromResult<QuorumConfiguration?>(null);
 
     public ValueTask<QuorumConfiguration> ReconfigureAsync(Reconfiguration change, CancellationToken cancellationToken = default) =>
@@ -305,6 +323,8 @@ internal sealed class FakeClient : ICoordinationClient
         Interlocked.Increment(ref _holds);
         return Disposable.Create(() => Interlocked.Decrement(ref _holds));
     }
+
+    public ISessionReservation ReserveSession() => new HoldingReservation(this);
 
     public void Dispose()
     {
@@ -390,4 +410,16 @@ internal sealed class FakeClient : ICoordinationClient
 
     private SessionInfo NewSession() =>
         new(_tree.NewSession(), TimeSpan.FromSeconds(6), server: null, _lost.Token, static () => TimeSpan.FromSeconds(4));
+
+    /// <summary>Holds the session during the whole wait, so it never needs a confirmation.</summary>
+    private sealed class HoldingReservation(FakeClient client) : ISessionReservation
+    {
+        private readonly IDisposable _hold = client.HoldSession();
+
+        public IDisposable TryHold() => client.HoldSession();
+
+        public ValueTask ConfirmAsync(CancellationToken cancellationToken = default) => default;
+
+        public void Dispose() => _hold.Dispose();
+    }
 }
