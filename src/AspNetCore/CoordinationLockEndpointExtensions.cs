@@ -20,23 +20,13 @@ public static class CoordinationLockEndpointExtensions
     /// parameter of the handler, or a property of one, such as <c>{order.Id}</c>.
     /// </param>
     /// <param name="timeout">How long a request waits for the lock. The default is one second.</param>
-    /// <returns>The same builder, so that calls can be chained.</returns>
-    /// <exception cref="ArgumentException">The template has unmatched braces or an empty segment, or the timeout is negative.</exception>
-    public static TBuilder RequireLock<TBuilder>(this TBuilder builder, string template, TimeSpan? timeout = null)
-        where TBuilder : IEndpointConventionBuilder => builder.RequireLock(template, timeout, maximumHoldTime: null);
-
-    /// <summary>Runs an endpoint, or every endpoint of a route group, under a distributed lock with a maximum hold time.</summary>
-    /// <typeparam name="TBuilder">The type of the endpoint or group builder.</typeparam>
-    /// <param name="builder">The endpoint or route group.</param>
-    /// <param name="template">The lock name, such as <c>orders/{id}</c>. Each placeholder names a parameter of the handler.</param>
-    /// <param name="timeout">How long a request waits for the lock, or <see langword="null"/> for one second.</param>
     /// <param name="maximumHoldTime">
     /// The time after which the handler's token is canceled, or <see langword="null"/> to use <see cref="LockOptions.MaximumHoldTime"/>.
     /// The lock stays held until the handler ends, and the response is then 503.
     /// </param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The template has unmatched braces or an empty segment, or a time is out of range.</exception>
-    public static TBuilder RequireLock<TBuilder>(this TBuilder builder, string template, TimeSpan? timeout, TimeSpan? maximumHoldTime)
+    public static TBuilder RequireLock<TBuilder>(this TBuilder builder, string template, TimeSpan? timeout = null, TimeSpan? maximumHoldTime = null)
         where TBuilder : IEndpointConventionBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);

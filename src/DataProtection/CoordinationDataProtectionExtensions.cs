@@ -13,6 +13,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Extension methods that store ASP.NET Core Data Protection keys in znodes.</summary>
 public static class CoordinationDataProtectionExtensions
 {
+    private const string DefaultPath = "/data-protection/keys";
+
     /// <summary>
     /// Stores Data Protection keys in znodes, so that all instances of the application can read each other's cookies and tokens, and a
     /// restart does not sign users out.
@@ -24,10 +26,18 @@ public static class CoordinationDataProtectionExtensions
     /// </remarks>
     /// <param name="builder">The client builder.</param>
     /// <param name="path">The path of the znode under which the keys are stored.</param>
+    /// <param name="applicationName">
+    /// The name that all instances share, so that they can run in different folders. Changing it invalidates their cookies and tokens. Unlike
+    /// <c>SetApplicationName</c>, it keeps the cookies valid that an instance in the same folder issued without a name.
+    /// </param>
     /// <returns>The same builder, so that calls can be chained.</returns>
-    public static ICoordinationBuilder PersistDataProtectionKeys(this ICoordinationBuilder builder, string path = "/data-protection/keys")
+    /// <exception cref="ArgumentException">The name is empty, or is a znode path while <paramref name="path"/> is also set.</exception>
+    public static ICoordinationBuilder PersistDataProtectionKeys(
+        this ICoordinationBuilder builder, string path = DefaultPath, string? applicationName = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        if (applicationName is not null)
+            CheckName(applicationName, path);
         ZnodePath keys = path;
         object? key = builder.ServiceKey;
         builder.Services.AddDataProtection();
@@ -43,28 +53,22 @@ public static class CoordinationDataProtectionExtensions
         if (BuildTool.Current is not null)
             builder.Services.AddDataProtection().DisableAutomaticKeyGeneration();
         ReloadForUnknownKeys(builder.Services);
+        if (applicationName is not null)
+            ApplicationName.Set(builder.Services, applicationName);
         return builder;
     }
 
-    /// <summary>
-    /// Stores Data Protection keys in znodes and names the application, so that its instances can read each other's cookies and tokens
-    /// even if they run in different folders.
-    /// </summary>
-    /// <remarks>
-    /// Unlike <c>SetApplicationName</c>, this method keeps the cookies valid that an instance in the same folder issued without a name.
-    /// If the client has credentials, the start fails while every client can read the keys.
-    /// </remarks>
-    /// <param name="builder">The client builder.</param>
-    /// <param name="applicationName">The name that all instances share. Changing it invalidates their cookies and tokens.</param>
-    /// <param name="path">The path of the znode under which the keys are stored.</param>
-    /// <returns>The same builder, so that calls can be chained.</returns>
-    public static ICoordinationBuilder PersistDataProtectionKeys(
-        this ICoordinationBuilder builder, string applicationName, string path = "/data-protection/keys")
+    /// <summary>Swapped arguments would start a new key ring, which signs every user out.</summary>
+    private static void CheckName(string applicationName, string path)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(applicationName);
-        builder.PersistDataProtectionKeys(path: path);
-        ApplicationName.Set(builder.Services, applicationName);
-        return builder;
+        if (path != DefaultPath && ZnodePath.Violation(applicationName) is null)
+        {
+            throw new ArgumentException(
+                OneLine($"The application name '{applicationName}' is a znode path. Pass the path first, and the name second. "
+                    + "If the name is correct, pass it to SetApplicationName instead."),
+                nameof(applicationName));
+        }
     }
 
     /// <summary>Wraps ASP.NET Core's key ring provider, unless the application has its own provider or key repository.</summary>

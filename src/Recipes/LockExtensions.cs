@@ -41,16 +41,4 @@ public static class LockExtensions
         options ??= new();
         return new DistributedCompositeLock(context, [.. paths.Select(path => new DistributedLock(context, path.Value, path, options))]);
     }
-
-    /// <summary>Creates an election participant.</summary>
-    /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
-    /// <param name="path">The path of the election.</param>
-    /// <param name="options">The participant ID, layout, maximum term and hold policy.</param>
-    /// <returns>The latch. It joins the election when you first wait for leadership.</returns>
-    /// <exception cref="ArgumentException"><see cref="ElectionOptions.MaximumTerm"/> is not positive or exceeds 49 days.</exception>
-    public static ILeaderLatch CreateLeaderLatch(this ICoordinationClient client, ZnodePath path, LeaderLatchOptions options)
-    {
-        ArgumentNullException.ThrowIfNull(options);
-        return new LeaderLatch(RecipeContext.Of(client), path, options);
-    }
 }

@@ -17,14 +17,11 @@ public static class RecipeExtensions
     /// <summary>Creates an election participant.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the election.</param>
-    /// <param name="participantId">
-    /// The ID that other participants see, or <see langword="null"/> to use the host name and process ID.
-    /// </param>
-    /// <param name="policy">How long leadership is considered valid while the client is disconnected.</param>
+    /// <param name="options">The participant ID, layout, maximum term and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The latch. It joins the election when you first wait for leadership.</returns>
-    public static ILeaderLatch CreateLeaderLatch(
-        this ICoordinationClient client, ZnodePath path, string? participantId = null, HoldPolicy policy = HoldPolicy.Deadline) =>
-        new LeaderLatch(RecipeContext.Of(client), path, new LeaderLatchOptions { ParticipantId = participantId, Policy = policy });
+    /// <exception cref="ArgumentException"><see cref="ElectionOptions.MaximumTerm"/> is not positive or exceeds 49 days.</exception>
+    public static ILeaderLatch CreateLeaderLatch(this ICoordinationClient client, ZnodePath path, LeaderLatchOptions? options = null) =>
+        new LeaderLatch(RecipeContext.Of(client), path, options ?? new LeaderLatchOptions());
 
     /// <summary>Registers a service instance until the returned handle is disposed.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>

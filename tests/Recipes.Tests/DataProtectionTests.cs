@@ -7,6 +7,20 @@ namespace Coordination.Recipes.Tests;
 
 public sealed class DataProtectionTests
 {
+    [Theory]
+    [InlineData("shop", "/keys", true)]
+    [InlineData("/app", "/keys", true)]
+    [InlineData("/keys", "shop", false)]
+    [InlineData("/keys", "/app/", false)]
+    [InlineData("/data-protection/keys", "/app", false)]
+    public void A_path_and_a_name_that_may_be_swapped_are_refused(string path, string name, bool isRefused)
+    {
+        Exception? error = Record.Exception(() => new ServiceCollection().AddCoordination("127.0.0.1:1").PersistDataProtectionKeys(path, name));
+
+        Assert.Equal(isRefused, error is not null);
+        Assert.Equal(isRefused, error is ArgumentException { ParamName: "applicationName" });
+    }
+
     [Fact]
     public async Task Data_protection_without_a_reachable_server_fails_and_names_the_address()
     {

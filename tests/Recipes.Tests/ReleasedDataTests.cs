@@ -99,7 +99,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         CoordinationClient client = await OpenAsync(release);
         IDistributedLock orders = client.CreateLock("/locks/orders");
         IDistributedSemaphore printers = client.CreateSemaphore("/locks/printers", 1);
-        await using ILeaderLatch latch = client.CreateLeaderLatch("/leaders/orders", "worker-2");
+        await using ILeaderLatch latch = client.CreateLeaderLatch("/leaders/orders", new() { ParticipantId = "worker-2" });
 
         LockContender holder = (await orders.InspectAsync()).Holder!;
         await using IDistributedLockHandle? refusedLock = await orders.TryAcquireAsync();

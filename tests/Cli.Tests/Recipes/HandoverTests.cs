@@ -72,7 +72,7 @@ public sealed class HandoverTests : IAsyncLifetime
     {
         Znode leader = await QueueAsync("web-1");
         Znode crashed = await QueueAsync("crashed");
-        await using ILeaderLatch latch = _tool.Client.CreateLeaderLatch(Election, "web-3");
+        await using ILeaderLatch latch = _tool.Client.CreateLeaderLatch(Election, new() { ParticipantId = "web-3" });
         Task<LeaderTerm> waiting = latch.WaitForLeadershipAsync().AsTask();
         if (isFailing)
         {

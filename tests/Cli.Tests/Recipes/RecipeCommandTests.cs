@@ -88,7 +88,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     {
         Assert.Empty((await _tool.RunAsync("leaders")).Expect(ExitCodes.Success, "No elections").Bytes);
         await _tool.Client.CreateAsync("/closed", options: new() { Acl = [new(Permissions.Create, "world", "anyone")] });
-        await using ILeaderLatch latch = _tool.Client.CreateLeaderLatch("/leaders/billing", "node-1");
+        await using ILeaderLatch latch = _tool.Client.CreateLeaderLatch("/leaders/billing", new() { ParticipantId = "node-1" });
         await latch.WaitForLeadershipAsync();
         await using IServiceRegistration registration = _tool.Client.RegisterService(new() { Name = "orders", Id = "i1", Address = "h", Port = 81 });
         await UntilAsync(async () => await _tool.Client.ExistsAsync("/services/orders/i1") is not null);

@@ -44,10 +44,10 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         CoordinationClient client = await _fixture.ConnectToLeaderAsync();
         ICoordinationClient other = await _fixture.ConnectAsync();
         ConcurrentQueue<LeadershipState> states = new();
-        await using ILeaderLatch ada = client.CreateLeaderLatch(Path, "ada");
+        await using ILeaderLatch ada = client.CreateLeaderLatch(Path, new() { ParticipantId = "ada" });
         using IDisposable subscription = ada.Changes.Subscribe(change => states.Enqueue(change.State));
         await using LeaderTerm term = await ada.WaitForLeadershipAsync(Cancellation);
-        await using ILeaderLatch bob = other.CreateLeaderLatch(Path, "bob");
+        await using ILeaderLatch bob = other.CreateLeaderLatch(Path, new() { ParticipantId = "bob" });
         Task<LeaderTerm> waiting = bob.WaitForLeadershipAsync(Cancellation).AsTask();
         await RecipeFixture.UntilChildrenAsync(other, Path, 2);
 

@@ -57,7 +57,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
     [Fact]
     public async Task Scan_reports_elections_and_services_separately_from_locks()
     {
-        await using ILeaderLatch latch = _one.CreateLeaderLatch("/leaders/billing", "node-1");
+        await using ILeaderLatch latch = _one.CreateLeaderLatch("/leaders/billing", new() { ParticipantId = "node-1" });
         LeaderTerm term = await latch.WaitForLeadershipAsync();
         await using IServiceRegistration registration =
             _two.RegisterService(new() { Name = "orders", Id = "i1", Address = "h", Port = 80, Enabled = false });

@@ -24,7 +24,7 @@ public sealed class HandoverTests
         await using Worker first = NewWorker(fixture.NewClient(), time, static o => o.GracePeriod = Grace);
         await first.StartAsync(CancellationToken.None);
         (LeaderTerm term, CancellationToken stopping) = await first.NextTermAsync();
-        await using ILeaderLatch successor = fixture.NewClient().CreateLeaderLatch(Path, "successor");
+        await using ILeaderLatch successor = fixture.NewClient().CreateLeaderLatch(Path, new() { ParticipantId = "successor" });
         Task<LeaderTerm> next = successor.WaitForLeadershipAsync().AsTask();
 
         Assert.True(await successor.RequestHandoverAsync());
@@ -94,7 +94,7 @@ public sealed class HandoverTests
         await using Worker worker = NewWorker(fixture.NewClient(), time, static o => o.GracePeriod = Grace);
         await worker.StartAsync(CancellationToken.None);
         await worker.NextTermAsync();
-        await using ILeaderLatch successor = fixture.NewClient().CreateLeaderLatch(Path, "successor");
+        await using ILeaderLatch successor = fixture.NewClient().CreateLeaderLatch(Path, new() { ParticipantId = "successor" });
         Task<LeaderTerm> next = successor.WaitForLeadershipAsync().AsTask();
 
         Task disposed = worker.DisposeAsync().AsTask();

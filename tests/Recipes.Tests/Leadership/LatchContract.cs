@@ -11,7 +11,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     [Fact]
     public async Task The_znode_of_a_participant_has_Curators_name_and_its_id_as_data()
     {
-        await using ILeaderLatch latch = _one.CreateLeaderLatch(Path, "ada");
+        await using ILeaderLatch latch = _one.CreateLeaderLatch(Path, new() { ParticipantId = "ada" });
         await using LeaderTerm term = await latch.WaitForLeadershipAsync();
 
         Znode? znode = await _two.TryGetAsync(term.HolderPath!.Value);
@@ -24,8 +24,8 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     [Fact]
     public async Task Resigning_hands_over_to_the_next_participant()
     {
-        await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, "ada");
-        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
+        await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, new() { ParticipantId = "ada" });
+        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, new() { ParticipantId = "bob" });
         LeaderTerm first = await ada.WaitForLeadershipAsync();
         Task<LeaderTerm> waiting = bob.WaitForLeadershipAsync().AsTask();
         await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
@@ -45,8 +45,8 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     [Fact]
     public async Task Session_expiry_ends_the_term_and_elects_the_next_participant()
     {
-        await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, "ada");
-        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
+        await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, new() { ParticipantId = "ada" });
+        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, new() { ParticipantId = "bob" });
         await using LeaderTerm first = await ada.WaitForLeadershipAsync();
         Task<LeaderTerm> waiting = bob.WaitForLeadershipAsync().AsTask();
         await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
@@ -148,7 +148,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     public async Task An_election_with_ElectionLayout_Selector_uses_lock_znodes_and_excludes_a_default_latch_on_the_same_path()
     {
         await using ILeaderLatch selector = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { ParticipantId = "ada", Layout = ElectionLayout.Selector });
-        await using ILeaderLatch latch = _two.CreateLeaderLatch(Path, "bob");
+        await using ILeaderLatch latch = _two.CreateLeaderLatch(Path, new() { ParticipantId = "bob" });
 
         await using LeaderTerm one = await selector.WaitForLeadershipAsync();
         Task<LeaderTerm> other = latch.WaitForLeadershipAsync().AsTask();
@@ -166,7 +166,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     public async Task The_leader_is_asked_to_resign_after_the_maximum_term_or_on_a_handover_request()
     {
         await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { MaximumTerm = TimeSpan.FromMilliseconds(50) });
-        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
+        await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, new() { ParticipantId = "bob" });
 
         LeaderTerm first = await ada.WaitForLeadershipAsync();
         await RecipeFixture.UntilCancelledAsync(first.EndRequestedToken);

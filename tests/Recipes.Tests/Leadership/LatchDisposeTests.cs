@@ -18,7 +18,7 @@ public sealed class LatchDisposeTests : IAsyncDisposable
         FakeClient client = _fixture.NewClient();
         for (int round = 0; round < 300; round++)
         {
-            ILeaderLatch latch = client.CreateLeaderLatch(Path, "ada");
+            ILeaderLatch latch = client.CreateLeaderLatch(Path, new() { ParticipantId = "ada" });
             Task<LeaderTerm> waiting = Task.Run(async () => await latch.WaitForLeadershipAsync(), TestContext.Current.CancellationToken);
             Thread.SpinWait(round * 20);
             Task[] disposing = [.. Enumerable.Range(0, 2).Select(_ => Task.Run(async () =>

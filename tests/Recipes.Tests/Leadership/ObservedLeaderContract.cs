@@ -27,9 +27,9 @@ public abstract class ObservedLeaderContract : IAsyncLifetime
         _ender = new(server, _proxy);
         _direct = FrozenTime.CreateClient(server, clock: Clock);
         _proxied = FrozenTime.CreateClient(_proxy.ConnectionString, clock: Clock);
-        _observer = _proxied.CreateLeaderLatch(_path, "observer");
-        _ada = _direct.CreateLeaderLatch(_path, "ada");
-        _bob = _direct.CreateLeaderLatch(_path, "bob");
+        _observer = _proxied.CreateLeaderLatch(_path, new() { ParticipantId = "observer" });
+        _ada = _direct.CreateLeaderLatch(_path, new() { ParticipantId = "ada" });
+        _bob = _direct.CreateLeaderLatch(_path, new() { ParticipantId = "bob" });
     }
 
     public virtual async ValueTask DisposeAsync()

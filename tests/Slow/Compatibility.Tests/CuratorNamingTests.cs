@@ -28,7 +28,7 @@ public sealed class CuratorNamingTests
         await using PeerServer server = await PeerServer.StartAsync(PeerServerKind.Embedded);
         await using RunningProcess java = CuratorTests.Curator(server, "selector", Path);
         await Exclusion.ExpectLineAsync(java, "leader");
-        await using ILeaderLatch latch = server.Client.CreateLeaderLatch(Path, "dotnet");
+        await using ILeaderLatch latch = server.Client.CreateLeaderLatch(Path, new() { ParticipantId = "dotnet" });
 
         Task<LeaderTerm> leading = latch.WaitForLeadershipAsync().AsTask();
         await Exclusion.BothQueueAsync(server, Path);

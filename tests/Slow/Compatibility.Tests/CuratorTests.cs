@@ -22,7 +22,7 @@ public abstract class CuratorTests(PeerServerKind kind)
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(kind);
-        await using ILeaderLatch coordination = server.Client.CreateLeaderLatch("/leaders/shared", "dotnet");
+        await using ILeaderLatch coordination = server.Client.CreateLeaderLatch("/leaders/shared", new() { ParticipantId = "dotnet" });
         LeaderTerm first = await coordination.WaitForLeadershipAsync();
         await using RunningProcess java = Curator(server, "latch", "/leaders/shared", "java");
         await Exclusion.ExpectLineAsync(java, "started");

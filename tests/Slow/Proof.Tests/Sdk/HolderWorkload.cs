@@ -71,7 +71,7 @@ internal sealed class HolderWorkload(HolderKind kind) : Workload(kind.ToString()
         }
         else if (kind == HolderKind.Election)
         {
-            await using ILeaderLatch latch = client.Client.CreateLeaderLatch(_path, policy: policy);
+            await using ILeaderLatch latch = client.Client.CreateLeaderLatch(_path, new() { Policy = policy });
             await using LeaderTerm term = await latch.WaitForLeadershipAsync(stop);
             await HoldAsync(client, term, stop);
         }

@@ -14,7 +14,7 @@ internal sealed class HandoverScenario : Scenario
 
     public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        await using ILeaderLatch latch = context.Others.CreateLeaderLatch(PathOf(context), "rival");
+        await using ILeaderLatch latch = context.Others.CreateLeaderLatch(PathOf(context), new() { ParticipantId = "rival" });
         while (true)
         {
             await using LeaderTerm term = await AskAndWaitAsync(latch, stop);
@@ -27,7 +27,7 @@ internal sealed class HandoverScenario : Scenario
     public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         await _competitorLeads.Task.WaitAsync(cancellationToken);
-        await using ILeaderLatch latch = context.Client.CreateLeaderLatch(PathOf(context), "participant");
+        await using ILeaderLatch latch = context.Client.CreateLeaderLatch(PathOf(context), new() { ParticipantId = "participant" });
         for (int led = 0; led < Times;)
         {
             try
