@@ -56,7 +56,7 @@ public sealed class HoldTests
     [InlineData("await using var leases = await semaphore.AcquireAsync(3); await Other();", "semaphore.AcquireAsync(3)")]
     [InlineData("await using var run = await job.TryBeginAsync(); await Other(); await run!.CompleteAsync();", "job.TryBeginAsync()")]
     [InlineData("var hold = await mutex.AcquireAsync(); await Other(); hold.Dispose();", "mutex.AcquireAsync()")]
-    [InlineData("await using var own = client.CreateLeaderLatch(\"/a\"); var term = await own.WaitForLeadershipAsync(); await Other();", new() { ParticipantId = "own.WaitForLeadershipAsync()" })]
+    [InlineData("await using var own = client.CreateLeaderLatch(\"/a\"); var term = await own.WaitForLeadershipAsync(); await Other();", "own.WaitForLeadershipAsync()")]
     public async Task Code_that_holds_a_lock_without_checking_for_its_loss_is_reported(string body, string call) =>
         Assert.Equal([$"COORD003 {call}"], await Snippet.ReportsAsync(body));
 
