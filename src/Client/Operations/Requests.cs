@@ -66,7 +66,8 @@ internal static class Requests
     public static Call<GetAclRequest, GetAclResponse> GetAcl(string serverPath, ZnodePath path) =>
         new(OpCode.GetAcl, DisconnectRule.Resend, new(serverPath), path);
 
-    public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) => new SyncCall(serverPath, path);
+    public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
+        new(OpCode.Sync, DisconnectRule.Resend, new(serverPath), path);
 
     // A configuration's version is a zxid and never repeats, so a resend needs no check.
     public static Call<ReconfigRequest, GetDataResponse> Reconfigure(ReconfigRequest request, ZnodePath path) =>

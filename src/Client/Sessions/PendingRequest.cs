@@ -32,7 +32,7 @@ internal enum RequestFailure
 /// <summary>A request that is waiting to be sent or waiting for its response.</summary>
 internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRule)
 {
-    public OpCode Type { get; protected set; } = type;
+    public OpCode Type { get; } = type;
 
     /// <summary>The operation that the server must support. For a transaction, this can be one of the operations in it.</summary>
     public virtual OpCode Requires => Type;

@@ -14,8 +14,6 @@ internal sealed class PendingRequests
     private readonly Queue<TimeSpan> _pings = new();
     private int _lastXid;
 
-    public SyncOrder Syncs { get; } = new();
-
     public int Count => _inFlight.Count;
 
     public bool HasPings => _pings.Count > 0;
@@ -38,7 +36,6 @@ internal sealed class PendingRequests
     {
         request.SentAt = now;
         request.TimesSent++;
-        Syncs.Sent(request);
         _inFlight.Enqueue(request);
     }
 
@@ -65,7 +62,7 @@ internal sealed class PendingRequests
     }
 
     /// <summary>Removes the oldest request after its response has been parsed.</summary>
-    public void Remove() => Syncs.Answered(_inFlight.Dequeue());
+    public void Remove() => _inFlight.Dequeue();
 
     public void AddPing(TimeSpan now) => _pings.Enqueue(now);
 
@@ -79,7 +76,6 @@ internal sealed class PendingRequests
         _inFlight.Clear();
         _pings.Clear();
         LastPingZxid = 0;
-        Syncs.Disconnected();
         return requests;
     }
 }

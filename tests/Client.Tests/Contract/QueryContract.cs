@@ -23,6 +23,30 @@ public abstract class QueryContract(CoordinationServerFixture server)
     }
 
     [Fact]
+    public async Task A_read_after_a_pipelined_sync_sees_the_writes_of_its_own_and_of_other_sessions()
+    {
+        string chroot = "/" + Guid.NewGuid().ToString("N");
+        await using CoordinationClient client = server.Connect(chroot: chroot);
+        await using CoordinationClient other = server.Connect(chroot: chroot);
+        await client.CreateAsync("/own", default, new() { CreateParents = true }, Cancellation);
+        await client.CreateAsync("/other", cancellationToken: Cancellation);
+
+        List<Task> inFlight = [];
+        List<Task<IReadOnlyList<Znode?>>> reads = [];
+        for (int i = 0; i < 10; i++)
+        {
+            await other.SetAsync("/other", "x", cancellationToken: Cancellation);
+            inFlight.Add(client.SyncAsync("/", Cancellation).AsTask());
+            inFlight.Add(client.SetAsync("/own", "x", cancellationToken: Cancellation).AsTask());
+            inFlight.Add(client.SyncAsync("/", Cancellation).AsTask());
+            reads.Add(client.GetManyAsync(["/own", "/other"], Cancellation).AsTask());
+        }
+
+        await Task.WhenAll(inFlight);
+        Assert.All(await Task.WhenAll(reads), static (read, i) => Assert.All(read, znode => Assert.InRange(znode!.Stat.Version, i + 1, 10)));
+    }
+
+    [Fact]
     public async Task The_client_counts_descendants_and_lists_its_sessions_ephemerals()
     {
         string chroot = "/" + Guid.NewGuid().ToString("N");

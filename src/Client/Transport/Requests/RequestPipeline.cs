@@ -50,18 +50,14 @@ internal sealed class RequestPipeline(
     /// <summary>A zxid that is lower than that of any write that the client sends from now on.</summary>
     private long KnownZxid => Math.Max(session.Seen.LastZxid, _pending.LastPingZxid);
 
-    public void Enqueue(PendingRequest request)
-    {
-        _pending.Syncs.Queued(request);
-        _queued.Enqueue(request);
-    }
+    public void Enqueue(PendingRequest request) => _queued.Enqueue(request);
 
     /// <summary>Writes queued requests until the connection's output buffer is full, and a heartbeat if one is due.</summary>
     public void WriteDue(ServerConnection connection, TimeSpan now)
     {
         while (connection is { HasSpace: true, IsRetiring: false, IsServerStopping: false } && _queued.TryPeek(out PendingRequest? request))
         {
-            if (_pending.Syncs.Holds(request) || AwaitsFirstZxid(request, connection, now))
+            if (AwaitsFirstZxid(request, connection, now))
                 break;
 
             // Later calls wait for the verdict too, so that they keep their order.
