@@ -3,10 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// The waiting runs of a job, and the details of its latest attempt. They have their own znode, because release 0.2.0 drops the fields
-/// of a <see cref="JobRecord"/> that it does not know.
-/// </summary>
+/// <summary>The waiting runs of a job, and the details of its latest attempt. They are stored in their own znode.</summary>
 internal sealed record JobAttempts(IReadOnlyList<WaitingRun> Pending, AttemptDetails? Current = null)
 {
     public const int MaxPending = 100;
@@ -40,7 +37,7 @@ internal sealed record JobAttempts(IReadOnlyList<WaitingRun> Pending, AttemptDet
 /// <param name="Failures">How many attempts at the occurrence have failed.</param>
 internal sealed record WaitingRun(DateTimeOffset ScheduledTime, int Attempt, bool IsManual, DateTimeOffset? RetryTime = null, int Failures = 0);
 
-/// <param name="FencingToken">Identifies the attempt. An attempt of release 0.2.0 has no details.</param>
+/// <param name="FencingToken">Identifies the attempt.</param>
 /// <param name="Failures">How many earlier attempts at the occurrence have failed.</param>
 /// <param name="NextOccurrence">The first occurrence after the attempt's start.</param>
 internal sealed record AttemptDetails(

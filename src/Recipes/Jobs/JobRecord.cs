@@ -39,13 +39,13 @@ internal sealed record JobRecord(
     public ScheduledJobRun? LastFailure =>
         Runs.FirstOrDefault(static run => run.Outcome is ScheduledJobOutcome.Failed or ScheduledJobOutcome.Abandoned) ?? EarlierFailure;
 
-    /// <summary>The content of the znode <c>attempts</c>, or null if only release 0.2.0 has run the job.</summary>
+    /// <summary>The content of the znode <c>attempts</c>. A missing znode counts as empty.</summary>
     [JsonIgnore]
-    public JobAttempts? Attempts { get; init; }
+    public JobAttempts Attempts { get; init; } = JobAttempts.None;
 
-    /// <summary>The details of the latest attempt, or null if release 0.2.0 started it.</summary>
+    /// <summary>The details of the latest attempt, or null if none are stored.</summary>
     [JsonIgnore]
-    public AttemptDetails? Details => Runs is [var run, ..] && Attempts?.Current?.FencingToken == run.FencingToken ? Attempts.Current : null;
+    public AttemptDetails? Details => Runs is [var run, ..] && Attempts.Current?.FencingToken == run.FencingToken ? Attempts.Current : null;
 
     /// <summary>The latest attempt, if it is running or must be repeated.</summary>
     [JsonIgnore]
@@ -61,7 +61,7 @@ internal sealed record JobRecord(
             if (JsonSerializer.Deserialize(znode.Data.Span, JobJson.Default.JobRecord) is { Version: CurrentVersion } record
                 && record.Runs.All(static run => run is not null))
             {
-                return record with { Runs = [.. record.Runs.Select(FromStored)], Attempts = attempts is null ? null : JobAttempts.Parse(attempts) };
+                return record with { Runs = [.. record.Runs.Select(FromStored)], Attempts = attempts is null ? JobAttempts.None : JobAttempts.Parse(attempts) };
             }
         }
         catch (JsonException e)

@@ -7,8 +7,8 @@ internal static class JobRequests
 {
     public static JobRecord Pause(JobRecord record)
     {
-        foreach (WaitingRun rerun in record.Attempts?.Pending.Where(static run => run.RetryTime is null) ?? [])
-            record = record with { Attempts = record.Attempts!.Without(rerun) };
+        foreach (WaitingRun rerun in record.Attempts.Pending.Where(static run => run.RetryTime is null))
+            record = record with { Attempts = record.Attempts.Without(rerun) };
         return record with { Paused = true, Triggered = false, Next = null };
     }
 
@@ -17,24 +17,20 @@ internal static class JobRequests
         ScheduledJobRun? run = record.Unfinished;
         if (run is { Outcome: ScheduledJobOutcome.Running } && instances.Count > 0)
         {
-            AttemptDetails details = record.Details ?? throw new InvalidOperationException(OneLine(
-                $"{run.Instance} runs the job with release 0.2.0, which cannot cancel a run. Restart that instance."));
-            return record with { Attempts = record.Attempts! with { Current = details with { IsCanceled = true } } };
+            AttemptDetails details = record.Details ?? new(run.FencingToken, run.ScheduledTime);
+            return record with { Attempts = record.Attempts with { Current = details with { IsCanceled = true } } };
         }
 
         if (run is not null)
             return record.WithCanceledRun(run);
-        if (record.Attempts is { Pending.Count: > 0 } attempts)
-            return record with { Triggered = false, Attempts = attempts with { Pending = [] } };
+        if (record.Attempts.Pending.Count > 0)
+            return record with { Triggered = false, Attempts = record.Attempts with { Pending = [] } };
         return record.Triggered ? record with { Triggered = false } : throw new InvalidOperationException("No run is in progress or waiting.");
     }
 
-    public static JobRecord Rerun(JobRecord record, IReadOnlyList<string> instances, DateTimeOffset scheduledTime, DateTimeOffset now)
+    public static JobRecord Rerun(JobRecord record, DateTimeOffset scheduledTime, DateTimeOffset now)
     {
-        bool hasOnlyOldInstances = instances.Count > 0 && !instances.Any(static name => JobApplications.Of(name) is not null);
-        if (record.Attempts is not { } attempts || hasOnlyOldInstances)
-            throw new InvalidOperationException("Running an occurrence again needs an instance with release 0.3.0 or later.");
-        if (attempts.Pending.Count >= JobAttempts.MaxPending)
+        if (record.Attempts.Pending.Count >= JobAttempts.MaxPending)
             throw new InvalidOperationException(OneLine(
                 $"{JobAttempts.MaxPending} runs are already waiting. Wait for them, or cancel them."));
 
@@ -49,7 +45,7 @@ internal static class JobRequests
         }
 
         var again = new WaitingRun(earlier?.ScheduledTime ?? scheduledTime.ToUniversalTime(), (earlier?.Attempt ?? 0) + 1, IsManual: true);
-        return record with { Attempts = attempts.With(again) };
+        return record with { Attempts = record.Attempts.With(again) };
     }
 
     private static bool IsOccurrence(JobRecord record, DateTimeOffset time)

@@ -44,8 +44,7 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         return new(Math.Clamp(available.Ticks, 0, LongestHeadStart.Ticks));
     }
 
-    public JobRecord Create(DateTimeOffset now) =>
-        new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now)) { Attempts = JobAttempts.None };
+    public JobRecord Create(DateTimeOffset now) => new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now));
 
     /// <summary>Returns the updated job record, or an equal record if there is nothing to do.</summary>
     /// <param name="now">The time on the servers' clock.</param>
@@ -57,7 +56,6 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         if (record.RunOf(fencingToken) is not null)
             return record;
 
-        record = record with { Attempts = record.Attempts ?? JobAttempts.None };
         if (record is { Unfinished: { } canceled, Details.IsCanceled: true })
             record = record.WithCanceledRun(canceled);
 
@@ -74,7 +72,7 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         if (record is { Next: null, Paused: false })
             record = record with { Next = schedule.After(record.Last is { } last && last > now ? last : now) };
 
-        bool mayStart = !record.Paused || record.Triggered || record.Attempts!.Pending.Any(static run => run.RetryTime is null);
+        bool mayStart = !record.Paused || record.Triggered || record.Attempts.Pending.Any(static run => run.RetryTime is null);
         if (!mayStart)
             return record;
 
@@ -84,7 +82,7 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
 
         var run = new ScheduledJobRun(due.ScheduledTime, due.Attempt, now, JobRecord.Clip(identity), fencingToken, ScheduledJobOutcome.Running);
         var details = new AttemptDetails(fencingToken, due.ScheduledTime, due.Failures, schedule.After(now));
-        return record.WithNewRun(run with { IsManual = due.IsManual }) with { Attempts = record.Attempts! with { Current = details } };
+        return record.WithNewRun(run with { IsManual = due.IsManual }) with { Attempts = record.Attempts with { Current = details } };
     }
 
     /// <summary>Records the end of an attempt and plans its retry, unless it is already recorded or another attempt has begun.</summary>
@@ -99,16 +97,16 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         record = record.WithEndedRun(ended);
         int failures = (record.Details?.Failures ?? 0) + 1;
         bool isRetried = ended.Outcome == ScheduledJobOutcome.Failed && failures <= options.MaxRetries;
-        if (!isRetried || record.Attempts is not { Pending.Count: < JobAttempts.MaxPending } attempts)
+        if (!isRetried || record.Attempts.Pending.Count >= JobAttempts.MaxPending)
             return record;
 
         var retry = new WaitingRun(ended.ScheduledTime, ended.Attempt + 1, ended.IsManual, now + options.DelayAfter(failures), failures);
-        return record with { Attempts = attempts.With(retry) };
+        return record with { Attempts = record.Attempts.With(retry) };
     }
 
     /// <summary>Returns when the next occurrence or retry is due, or null if none is.</summary>
     public static DateTimeOffset? NextDue(JobRecord record) =>
-        record.Paused ? null : (record.Attempts?.Pending ?? []).Select(static run => run.RetryTime).Append(record.Next).Min();
+        record.Paused ? null : record.Attempts.Pending.Select(static run => run.RetryTime).Append(record.Next).Min();
 
     private JobRecord WithoutLateRuns(JobRecord record, DateTimeOffset now, bool wasJustLocked)
     {
@@ -122,14 +120,14 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
                 record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Abandoned, Error = Skipped });
         }
 
-        foreach (WaitingRun late in record.Attempts!.Pending.Where(retry => !retry.IsManual && now - retry.RetryTime > Tolerance))
+        foreach (WaitingRun late in record.Attempts.Pending.Where(retry => !retry.IsManual && now - retry.RetryTime > Tolerance))
             record = record with { Attempts = record.Attempts.Without(late) };
         return record;
     }
 
     private (JobRecord Record, WaitingRun? Due) TakeDueRun(JobRecord record, DateTimeOffset now)
     {
-        JobAttempts attempts = record.Attempts!;
+        JobAttempts attempts = record.Attempts;
         if (record.Unfinished is { } before)
         {
             int failures = attempts.Current?.ScheduledTime == before.ScheduledTime ? attempts.Current.Failures : 0;

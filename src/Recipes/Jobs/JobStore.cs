@@ -69,8 +69,8 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
                 IZnodeTransaction write = context.Client.BeginTransaction();
                 write = holder is null ? write : write.GuardedBy(holder);
                 write = znode is null ? write.Create(StatePath, after.ToBytes()) : write.Set(StatePath, after.ToBytes(), znode.Stat.Version);
-                if (after.Attempts is { } changed && changed != before?.Attempts)
-                    write = attempts is null ? write.Create(AttemptsPath, changed.ToBytes()) : write.Set(AttemptsPath, changed.ToBytes());
+                if (after.Attempts != before?.Attempts)
+                    write = attempts is null ? write.Create(AttemptsPath, after.Attempts.ToBytes()) : write.Set(AttemptsPath, after.Attempts.ToBytes());
                 outcome = await write.CommitAsync(lost);
                 if (outcome.Committed)
                     return after;

@@ -77,7 +77,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     /// Cancels the run in progress, which is then neither retried nor repeated. Without one, withdraws the waiting runs. A job can ignore
     /// its token, so wait until <see cref="ScheduledJobStatus.IsCancellationRequested"/> is false.
     /// </summary>
-    /// <exception cref="InvalidOperationException">There is nothing to cancel, or an instance with release 0.2.0 has the run.</exception>
+    /// <exception cref="InvalidOperationException">There is nothing to cancel.</exception>
     /// <inheritdoc cref="TriggerAsync" path="/*[not(self::summary)]"/>
     public Task<ScheduledJobStatus> CancelAsync(string name, CancellationToken cancellationToken = default) =>
         RequestAsync(StoreOf(name), JobRequests.Cancel, cancellationToken);
@@ -88,34 +88,20 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     /// <param name="cancellationToken">A token that cancels the wait. The change can still be applied.</param>
     /// <returns>The job after the change. The task does not wait for the run.</returns>
     /// <exception cref="ArgumentException">The time is not a past occurrence.</exception>
-    /// <exception cref="InvalidOperationException">All instances use release 0.2.0, or 100 runs are waiting.</exception>
+    /// <exception cref="InvalidOperationException">100 runs are already waiting.</exception>
     /// <exception cref="ZnodeNotFoundException">The job does not exist.</exception>
     public Task<ScheduledJobStatus> RerunAsync(string name, DateTimeOffset scheduledTime, CancellationToken cancellationToken = default) =>
-        RequestAsync(StoreOf(name), (record, instances) => JobRequests.Rerun(record, instances, scheduledTime, _context.Time.GetUtcNow()), cancellationToken);
+        RequestAsync(StoreOf(name), (record, _) => JobRequests.Rerun(record, scheduledTime, _context.Time.GetUtcNow()), cancellationToken);
 
     private async Task<ScheduledJobStatus> RequestAsync(
         JobStore store, Func<JobRecord, IReadOnlyList<string>, JobRecord> request, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
 
-        // A refusal writes nothing, so it must rest on neither a lagging server nor a znode that this client may not read.
+        // A refusal writes nothing, so it must not rest on a lagging server.
         await _context.Client.SyncAsync(store.Path, cancellationToken);
-        await _context.Client.TryGetAsync(store.AttemptsPath, cancellationToken);
         IReadOnlyList<string> instances = await JobStore.ListAsync(_context.Client, store.InstancesPath, cancellationToken);
         return await ChangeAsync(store, record => request(record, instances), cancellationToken);
-    }
-
-    private async Task<JobRecord> ParseAsync(JobStore store, Znode state, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return JobRecord.Parse(state, await _context.Client.TryGetAsync(store.AttemptsPath, cancellationToken));
-        }
-        catch (AccessDeniedException)
-        {
-            // An operator may have been granted only the znodes of release 0.2.0.
-            return JobRecord.Parse(state);
-        }
     }
 
     private JobStore StoreOf(string name)
@@ -128,7 +114,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
     {
         while (await _context.Client.TryGetAsync(store.StatePath, cancellationToken) is { } znode)
         {
-            JobRecord record = await ParseAsync(store, znode, cancellationToken);
+            JobRecord record = JobRecord.Parse(znode, await _context.Client.TryGetAsync(store.AttemptsPath, cancellationToken));
             ZnodeStat? instances = await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken);
 
             // A running attempt with no live instance is reported as lost. However, the last instance may have recorded its outcome and
@@ -150,26 +136,40 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
         while (true)
         {
             Znode znode = await _context.Client.TryGetAsync(store.StatePath, cancellationToken) ?? throw new ZnodeNotFoundException(store.StatePath);
+            Znode? attempts = await _context.Client.TryGetAsync(store.AttemptsPath, cancellationToken);
 
             // Write the record even if it is unchanged. The read may come from a lagging server, and the write's version check detects
             // that.
-            JobRecord before = await ParseAsync(store, znode, cancellationToken);
+            JobRecord before = JobRecord.Parse(znode, attempts);
             JobRecord record = change(before);
             bool isWritten = record.Attempts == before.Attempts
                 ? await _context.Client.TrySetAsync(store.StatePath, record.ToBytes(), znode.Stat.Version, cancellationToken) is not null
-                : await TrySetBothAsync(store, record, znode.Stat.Version, cancellationToken);
+                : await TrySetBothAsync(store, record, znode.Stat.Version, hasAttempts: attempts is not null, cancellationToken);
             if (isWritten)
                 return Describe(store, record, instances);
         }
     }
 
-    private async Task<bool> TrySetBothAsync(JobStore store, JobRecord record, int version, CancellationToken cancellationToken)
+    private async Task<bool> TrySetBothAsync(JobStore store, JobRecord record, int version, bool hasAttempts, CancellationToken cancellationToken)
     {
-        TransactionOutcome outcome = await _context.Client.BeginTransaction()
-            .Set(store.StatePath, record.ToBytes(), version).Set(store.AttemptsPath, record.Attempts!.ToBytes()).CommitAsync(cancellationToken);
-        return outcome.Error is ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode
+        IZnodeTransaction write = _context.Client.BeginTransaction().Set(store.StatePath, record.ToBytes(), version);
+        write = hasAttempts
+            ? write.Set(store.AttemptsPath, record.Attempts.ToBytes())
+            : write.Create(store.AttemptsPath, record.Attempts.ToBytes(), new() { Acl = await AclOfStateAsync(store, cancellationToken) });
+        TransactionOutcome outcome = await write.CommitAsync(cancellationToken);
+        return outcome.Error is ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists
             ? outcome.Committed
             : throw new CoordinationException(outcome.Error, $"The server rejected the change of {store.Path}: {outcome.Error}.", store.Path);
+    }
+
+    /// <summary>An operator's default ACL could lock the job's instances out of a new znode, and so would a copy of a masked ACL.</summary>
+    private async Task<IReadOnlyList<Acl>> AclOfStateAsync(JobStore store, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<Acl> acl = (await _context.Client.GetAclAsync(store.StatePath, cancellationToken)).Entries;
+        return acl.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true)
+            ? throw new AccessDeniedException(
+                store.StatePath, $"Cannot copy the ACL of {store.StatePath} to {store.AttemptsPath}. Grant this client the ADMIN permission on it.")
+            : acl;
     }
 
     private static ScheduledJobStatus Describe(JobStore store, JobRecord record, ZnodeStat? instances)
@@ -185,7 +185,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
             TimeZone = record.TimeZone,
             NextRun = record.Paused ? record.Next : record.Next ?? running?.NextOccurrence,
             IsCancellationRequested = running is { IsCanceled: true },
-            PendingRuns = [.. record.Attempts?.Pending.Select(static due => new ScheduledJobPendingRun(due.ScheduledTime, due.Attempt, due.RetryTime)) ?? []],
+            PendingRuns = [.. record.Attempts.Pending.Select(static due => new ScheduledJobPendingRun(due.ScheduledTime, due.Attempt, due.RetryTime))],
             IsPaused = record.Paused,
             IsTriggered = record.Triggered,
             Instances = count,

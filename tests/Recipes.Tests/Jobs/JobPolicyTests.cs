@@ -95,7 +95,7 @@ public sealed class JobPolicyTests() : RecipeContract(new EmbeddedFixture())
         var rules = new JobRules(JobSchedule.Parse("0 * * * *"), skipsMissedRuns: false, "a");
         JobRecord record = rules.Create(Start);
         foreach (int hour in (int[])[-3, -2, -1])
-            record = JobRequests.Rerun(record, [], Start.AddHours(hour), Start);
+            record = JobRequests.Rerun(record, Start.AddHours(hour), Start);
 
         for (int hour = 0; hour < 4; hour++)
         {
@@ -193,18 +193,6 @@ public sealed class JobPolicyTests() : RecipeContract(new EmbeddedFixture())
         Assert.Equal(Night, (await app.CompleteNextAsync()).ScheduledTime);
     }
 
-    [Fact]
-    public async Task Requests_that_the_previous_release_would_ignore_are_refused()
-    {
-        var rules = new JobRules(JobSchedule.Parse("0 2 * * *"), skipsMissedRuns: false, "a");
-        await _one.CreateOrSetAsync($"/scheduled-jobs/report/instances/{rules.InstanceName}", "a");
-        await _one.CreateOrSetAsync("/scheduled-jobs/report/attempts", """{"pending":[]}""");
-        await _one.CreateAsync(StatePath, rules.Advance(rules.Create(Start), Night, fencingToken: 7).ToBytes());
-
-        await Assert.ThrowsAsync<InvalidOperationException>(() => new ScheduledJobManager(_one).CancelAsync(Name));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => new ScheduledJobManager(_one).RerunAsync(Name, Night));
-    }
-
     [Theory]
     [InlineData("0 2 * * *", 26, true)]
     [InlineData("every 02:00:00", 26, true)]
@@ -212,9 +200,9 @@ public sealed class JobPolicyTests() : RecipeContract(new EmbeddedFixture())
     [InlineData("0 2 * * *", 74, false)]
     public void Only_a_past_occurrence_can_run_again(string schedule, int hours, bool isAccepted)
     {
-        var record = new JobRecord(JobRecord.CurrentVersion, schedule, []) { Attempts = JobAttempts.None };
+        var record = new JobRecord(JobRecord.CurrentVersion, schedule, []);
 
-        Exception? error = Record.Exception(() => JobRequests.Rerun(record, [], Start.AddHours(hours), now: Start.AddDays(3)));
+        Exception? error = Record.Exception(() => JobRequests.Rerun(record, Start.AddHours(hours), now: Start.AddDays(3)));
 
         Assert.Equal(isAccepted ? null : typeof(ArgumentException), error?.GetType());
     }

@@ -67,10 +67,10 @@ public sealed class JobScheduleTests
         DateTimeOffset now = tuesday.AddDays(1);
         JobRecord record = new JobRules(JobSchedule.Parse("@yearly"), skipsMissedRuns: false, "a").Create(now) with { Schedule = "0 0 2 ? * 2" };
 
-        Assert.Single(JobRequests.Rerun(record, [], tuesday, now).Attempts!.Pending);
+        Assert.Single(JobRequests.Rerun(record, tuesday, now).Attempts.Pending);
         Assert.Contains(
             "not a past occurrence",
-            Assert.Throws<ArgumentException>(() => JobRequests.Rerun(record, [], tuesday.AddDays(-1), now)).Message,
+            Assert.Throws<ArgumentException>(() => JobRequests.Rerun(record, tuesday.AddDays(-1), now)).Message,
             StringComparison.Ordinal);
     }
 
