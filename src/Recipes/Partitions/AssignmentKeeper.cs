@@ -23,7 +23,6 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
     private readonly Channel<bool> _wake = SignalChannel.Create();
     private readonly AssignmentStore _store = new(context.Client, group, reference);
-    private readonly AssignmentExpiry _expiry = new(context, group, eviction, member.Id);
     private readonly QuotaRules _quota = new(context.Client, group.Path.Parent, eviction);
     private readonly NoteAllowance _allowance = new(context, group);
     private readonly Settling _settling = new(context);
@@ -57,8 +56,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     {
         try
         {
-            TimeSpan? expires = await _expiry.StepAsync(goal.State.View, stop);
-            return Sooner(await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, goal.State, stop) : AnnounceAsync(goal, stop)), expires);
+            return await (_refusedAt is { } refusedAt ? HashAsync(refusedAt, goal.State, stop) : AnnounceAsync(goal, stop));
         }
         catch (Exception e) when (RetryRules.IsTransient(e))
         {
@@ -73,7 +71,7 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
         (PartitionSet set, MemberNotes notes) = isAllowed ? goal.Announcement : new(goal.State.Set);
         await member.AnnounceAsync(view.Assignment is null ? PartitionMember.AsHashing(set.Digest) : set.Digest, notes, view, stop);
 
-        TimeSpan? settles = _quota.HasEvicted(view) ? null : _settling.Remaining(view, set);
+        TimeSpan? settles = view.State == AssignmentState.Remembered ? null : _settling.Remaining(view, set);
         bool isSettled = settles <= TimeSpan.Zero;
         TimeSpan next = Sooner(await AssignAsync(view with { IsSettled = isSettled }, set, stop), isSettled ? null : settles);
         return Sooner(next, isAllowed ? null : ProbeInterval);
@@ -81,12 +79,10 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
 
     private async Task<TimeSpan> AssignAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
-        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id) && !view.RunsAlone(member.Id);
+        bool takesPart = view.Assignment is not null && view.Members.ContainsKey(member.Id);
         PartitionGroupView announced = view with { Members = view.Members.SetItem(member.Id, set.Digest) };
         bool isOutdated = takesPart && announced.Correction(set) is not null;
         _outdatedAt = isOutdated ? _outdatedAt ?? context.Time.GetTimestamp() : null;
-        if (!takesPart && view.IsTemporary)
-            await reference.RemoveAsync(stop);
         if (!takesPart)
             return Timeout.InfiniteTimeSpan;
 
@@ -118,13 +114,13 @@ internal sealed class AssignmentKeeper(RecipeContext context, Group group, Parti
     {
         // The space that a leave has freed in a full quota is for the locks first.
         bool isCovered = view.Assignment!.Covers(set.Digest);
-        if (isCovered && _quota.HasEvicted(view) && view.HasOnlyLeaves)
+        if (isCovered && view.State == AssignmentState.Remembered && view.HasOnlyLeaves)
             return ProbeInterval;
 
-        // Others may remember a later assignment, so they write first. With a temporary one, they usually do.
+        // Others may remember a later assignment, so they write first.
         bool mayBeBehind = view.HasMissedWrite || view is { IsWritten: false, Assignment.Shares: [] };
         if (mayBeBehind && view.Oldest != member.Id)
-            return view.IsTemporary ? TimeSpan.FromSeconds(5) : 5 * Stagger;
+            return 5 * Stagger;
 
         // A member whose set is missing cannot rely on another.
         if (!isCovered)

@@ -8,8 +8,7 @@ namespace Coordination.Recipes;
 /// A member's ephemeral child of the assignment's znode, with its identity. That znode is a container, so the server deletes it after the
 /// last member has stopped or crashed.
 /// </summary>
-/// <param name="isTemporary">Whether the child's name shows the version that the member has read, which permits a deletion.</param>
-internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member, string identity, bool isTemporary)
+internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member, string identity)
 {
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
@@ -18,7 +17,6 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     private long _session;
     private long? _container;
     private int _count;
-    private int _version;
 
     public static bool IsName(string name) => name.Split('.') is [var id, _, _] && Guid.TryParse(id, out _);
 
@@ -42,15 +40,14 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     public async Task AddAsync(PartitionGroupView view, CancellationToken cancellationToken)
     {
         long session = client.Session.Id;
-        int version = isTemporary ? view.Version : 0;
-        if (_session != session || _version != version)
+        if (_session != session)
             await RemoveAsync(cancellationToken);
         if (view.Created != 0 && _container == view.Created)
             return;
 
         // Each child has a new name, because the deletion of the previous one can still be pending.
-        _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}.{version}");
-        _version = version;
+        // The last number is 0, because members of release 0.10.0 delete the assignment once every child names its version.
+        _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}.0");
         _session = session;
         try
         {
@@ -89,12 +86,7 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     private async Task DeleteAsync(ZnodePath path)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
-        Task deletion = Task.Run(async () =>
-        {
-            await client.DeleteAsync(path, expectedVersion: null, Guaranteed, CancellationToken.None);
-            if (isTemporary && await FreeAsync(client, assignment, CancellationToken.None))
-                await FreeAsync(client, assignment.Parent, CancellationToken.None);
-        });
+        Task deletion = Task.Run(async () => await client.DeleteAsync(path, expectedVersion: null, Guaranteed, CancellationToken.None));
         await deletion.ConfigureAwait(RetryRules.NoThrow);
     }
 }

@@ -9,9 +9,6 @@ internal enum AssignmentState
     /// <summary>The znode has the assignment, and keeps it while the group exists.</summary>
     Stored,
 
-    /// <summary>The znode has the assignment only until every member has read it. A fixed list uses this, to spare a quota.</summary>
-    Temporary,
-
     /// <summary>The znode was deleted, and the members follow its last content. A leave needs no write, and any other change does.</summary>
     Remembered,
 

@@ -32,9 +32,6 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     /// <summary>The parent of the members. Each write of the assignment rewrites it, which proves that write after a deletion.</summary>
     public Znode? Directory { get; init; }
 
-    /// <summary>Whether this member needs the assignment's znode only to pass it to other members.</summary>
-    public bool IsTemporary { get; init; }
-
     /// <summary>Whether the znode exists and has been written.</summary>
     public bool IsWritten => Version != 0;
 
@@ -43,7 +40,6 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         { UsesHashing: true } => AssignmentState.Hashed,
         { Assignment: null or { Shares: [] } } => AssignmentState.Missing,
         { IsWritten: false } => AssignmentState.Remembered,
-        { IsTemporary: true } => AssignmentState.Temporary,
         _ => AssignmentState.Stored,
     };
 
@@ -63,9 +59,6 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     /// <summary>Whether members are known to list different partitions.</summary>
     public bool HasUnequalSets => Members.Values
         .Where(static digest => digest != PartitionMember.Unknown).DistinctBy(PartitionMember.AsHashing, StringComparer.Ordinal).Skip(1).Any();
-
-    /// <summary>Whether a member needs no assignment, because a temporary one would have no other reader.</summary>
-    public bool RunsAlone(string member) => IsTemporary && Members.Count == 1 && Members.ContainsKey(member) && !UsesHashing;
 
     /// <summary>Watches the members and the assignment until the client is disposed, and then fails.</summary>
     public static IObservable<PartitionGroupView> Observe(RecipeContext context, Group group, Action<Exception> interrupted)

@@ -13,15 +13,14 @@ internal sealed class PartitionMembership : IAsyncDisposable
     private readonly StandbyMonitor _standby;
     private readonly Task _keeping;
 
-    /// <param name="isTemporary">Whether the assignment is stored only to pass it to other members.</param>
-    public PartitionMembership(RecipeContext context, Group group, string identity, PartitionSet first, bool isTemporary, FailureTracker failures)
+    public PartitionMembership(RecipeContext context, Group group, string identity, PartitionSet first, FailureTracker failures)
     {
         ZnodePath assignment = PartitionAssignment.PathOf(group.Path.Parent);
         var eviction = new AssignmentEviction(context, assignment, identity);
         _context = context;
         _member = new(context, group, first.Digest, failure => failures.RecordAttempt(FailureTracker.AllPartitions, failure));
         _ownership = new(_member.Id);
-        _reference = new(context.Client, assignment, _member.Id, identity, isTemporary);
+        _reference = new(context.Client, assignment, _member.Id, identity);
         var keeper = new AssignmentKeeper(context, group, _member, _reference, eviction);
         _standby = new(context, group.Path.Parent, _member.Id, failures, keeper.Update);
         _keeping = Task.WhenAll(keeper.RunAsync(_stop.Token), eviction.RunAsync(_stop.Token));

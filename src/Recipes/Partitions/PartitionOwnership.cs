@@ -18,8 +18,7 @@ internal sealed class PartitionOwnership(string self)
 
     private IEnumerable<string> Assigned(PartitionGroupView view, PartitionSet set) => view.State switch
     {
-        _ when view.RunsAlone(self) => set.Keys,
-        AssignmentState.Stored or AssignmentState.Temporary => view.Assignment!.PartitionsOf(self),
+        AssignmentState.Stored => view.Assignment!.PartitionsOf(self),
         AssignmentState.Hashed => Hashed(view, set),
 
         // After a leave, every member computes the same next assignment.

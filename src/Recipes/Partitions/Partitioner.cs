@@ -15,11 +15,11 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
     public const string LocksName = "partitions";
 
     private readonly Group _group = new(context, path / PartitionGroupView.GroupName);
-    private readonly bool _hasTemporaryAssignment;
 
-    // Applications may have sized a quota for this form before 0.8.0, when it stored only members and locks.
     public Partitioner(RecipeContext context, ZnodePath path, IEnumerable<string> partitions, LockOptions options)
-        : this(context, path, Observable.Return(Checked(partitions)), options) => _hasTemporaryAssignment = true;
+        : this(context, path, Observable.Return(Checked(partitions)), options)
+    {
+    }
 
     public Partitioner(RecipeContext context, ZnodePath path, IObservable<IEnumerable<string>> partitions, LockOptions options)
         : this(context, path, partitions ?? throw new ArgumentNullException(nameof(partitions)), WithoutBackoff(options))
@@ -46,7 +46,7 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
             await context.StandByUnderBuildToolAsync(cancellationToken);
             await foreach (PartitionState state in States(RecordJoin).ReadLatestAsync(static (_, newer) => newer, cancellationToken))
             {
-                membership ??= new(context, _group, identity, state.Set, _hasTemporaryAssignment, failures);
+                membership ??= new(context, _group, identity, state.Set, failures);
                 (HashSet<string> owned, PartitionSet offered) = membership.Update(state);
                 share.Update(owned);
                 workers.RunOnly(owned, standIn.Update(state with { Set = offered }, membership.Id));
@@ -81,5 +81,5 @@ internal sealed class Partitioner(RecipeContext context, ZnodePath path, IObserv
 
     private IObservable<PartitionState> States(Action<Exception?> attempted) => PartitionGroupView.Observe(context, _group, attempted)
         .Do(_ => attempted(null))
-        .CombineLatest(new PartitionSource(context, path, source).Sets, (view, set) => new PartitionState(view with { IsTemporary = _hasTemporaryAssignment }, set));
+        .CombineLatest(new PartitionSource(context, path, source).Sets, static (view, set) => new PartitionState(view, set));
 }

@@ -81,14 +81,20 @@ public sealed class ObservedOwnersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_owners_of_a_fixed_list_are_unknown_even_while_a_slow_member_has_yet_to_read_them()
+    public async Task The_owners_of_a_fixed_list_are_known()
     {
         await using PartitionInstances group = new();
         group.StartFixed(_direct, Names(6));
-        await RecipeFixture.UntilChildrenAsync(_direct, Members, 1);
-        await using IPersistentNode slow = _direct.CreateGroup(Members).Join(PartitionMember.NewId(new PartitionSet(Names(6)).Digest));
-        await RecipeFixture.UntilAsync(
-            async () => await RecipeFixture.ChildrenAsync(_direct, Assignment) is [[.., not '0']], "the member has read the assignment");
+        await group.UntilCountsAsync(6);
+
+        Assert.Equal(6, CountOf(await _observer.ObservePartitionOwners(Work).FirstAsync().Timeout(Hang.Limit), RecipeContext.DefaultIdentity));
+    }
+
+    [Fact]
+    public async Task The_owners_are_unknown_while_the_previous_release_is_about_to_delete_the_assignment()
+    {
+        await _direct.DeleteAsync(await StoreAsync(Work, 2));
+        await _direct.CreateAsync($"{Assignment}/{Guid.NewGuid()}.2.1", "bob"u8.ToArray(), Ephemeral);
 
         Assert.False((await _observer.ObservePartitionOwners(Work).FirstAsync().Timeout(Hang.Limit)).IsKnown);
     }

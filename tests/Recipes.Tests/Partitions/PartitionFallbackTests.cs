@@ -144,7 +144,7 @@ public sealed class PartitionFallbackTests
         PartitionGroupView view = await PartitionGroupView.Observe(RecipeContext.Of(client), members, static _ => { })
             .WaitForAsync(static _ => true, TestContext.Current.CancellationToken);
         Assert.Equal(view.Written, view.Directory!.Stat.Mzxid);
-        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer", "web-1", isTemporary: false));
+        var store = new AssignmentStore(client, members, new(client, PartitionInstances.Assignment, "writer", "web-1"));
 
         await store.CorrectAsync(view with { Members = view.Members.Remove(view.Members.Keys.First()) }, new(Names), CancellationToken.None);
         await store.CorrectAsync(view with { Assignment = PartitionAssignment.None, Version = 0 }, new(Names), CancellationToken.None);

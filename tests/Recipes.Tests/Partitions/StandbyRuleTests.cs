@@ -235,7 +235,6 @@ public sealed class StandbyRuleTests
     }
 
     [Theory]
-    [InlineData(nameof(AssignmentState.Temporary))]
     [InlineData(nameof(AssignmentState.Remembered))]
     [InlineData(nameof(AssignmentState.Hashed))]
     public void Without_a_stored_assignment_no_member_stands_by(string state)
@@ -244,7 +243,6 @@ public sealed class StandbyRuleTests
         PartitionGroupView looping = _view with { Notes = [new("a", new(SeesCrashLoop: true))] };
         PartitionGroupView view = state switch
         {
-            nameof(AssignmentState.Temporary) => looping with { IsTemporary = true },
             nameof(AssignmentState.Remembered) => looping with { Version = 0 },
             _ => looping with { Members = looping.Members.Add("old", PartitionMember.Unknown) },
         };

@@ -6,8 +6,7 @@ namespace Coordination.Recipes;
 /// <remarks>The result is only a hint, because a partition can move at any time. Only a <see cref="Partition"/> entitles you to work on it.</remarks>
 /// <param name="Identities">
 /// The <see cref="PartitionedServiceOptions.Identity"/> of each partition's owner, by partition name, or <see langword="null"/> if the owners
-/// are unknown. They are unknown while no instance runs, read permission is denied, or the group stores no assignment, as when it hashes or
-/// uses <c>CreatePartitioner</c> with a fixed list.
+/// are unknown. They are unknown while no instance runs, read permission is denied, or the group stores no assignment, as when it hashes.
 /// </param>
 /// <param name="Freshness">Whether the value is current. During an outage, it has the last known owners.</param>
 public sealed record PartitionOwners(IReadOnlyDictionary<string, string>? Identities, Freshness Freshness)

@@ -30,12 +30,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
     }
 
     /// <summary>Deletes one version of the assignment with a warning. Returns false if the deletion is refused.</summary>
-    public Task<bool> EvictAsync(int version, CancellationToken stop) => DeleteAsync(version, warns: true, stop);
-
-    /// <summary>Deletes one version of the assignment.</summary>
-    public Task DeleteAsync(int version, CancellationToken stop) => DeleteAsync(version, warns: false, stop);
-
-    private async Task<bool> DeleteAsync(int version, bool warns, CancellationToken stop)
+    public async Task<bool> EvictAsync(int version, CancellationToken stop)
     {
         ICoordinationClient client = context.Client;
         if (await client.TryGetAsync(path, stop) is { Stat.EphemeralOwner: 0 } znode && PartitionAssignment.Read(znode.Data) is not null)
@@ -46,7 +41,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
             TransactionOutcome outcome = await deletion.CommitAsync(stop);
             if (!outcome.Committed)
                 return outcome.Error is ErrorCode.NoNode or ErrorCode.BadVersion;
-            if (warns && !znode.Data.IsEmpty)
+            if (!znode.Data.IsEmpty)
                 context.Logger.AssignmentEvicted(path);
         }
 

@@ -10,22 +10,13 @@ internal sealed class QuotaRules(ICoordinationClient client, ZnodePath path, Ass
 
     private const int SampledLocks = 32;
 
-    private long? _unwritable;
-
-    /// <summary>Whether a quota is the reason that the assignment is only remembered.</summary>
-    public bool HasEvicted(PartitionGroupView view) =>
-        view.State == AssignmentState.Remembered && (!view.IsTemporary || _unwritable == view.Written);
-
     /// <summary>Handles a write that a quota has refused. Returns false if the group must hash.</summary>
     /// <exception cref="CoordinationException">A byte quota is exceeded, so no partition could move.</exception>
     public async Task<bool> TryRememberAsync(PartitionGroupView view, PartitionSet set, CancellationToken stop)
     {
         // Hashing would release locks that the quota may not admit again. A remembered assignment survives a leave without a write.
         if (view.HasOnlyLeaves && (await eviction.EvictAsync(view.Version, stop) || view.State == AssignmentState.Remembered))
-        {
-            _unwritable = view.Written;
             return true;
-        }
 
         if (!await IsAboveByteLimitAsync(set, stop))
             return false;
