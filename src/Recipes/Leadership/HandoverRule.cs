@@ -10,7 +10,7 @@ internal static class HandoverRule
     public static string? Refusal<T>(IEnumerable<T> candidates, Func<T, string> znodeName, Func<T, string> describe)
         where T : class =>
         candidates.FirstOrDefault(candidate => ContenderName.MayBeCurator(znodeName(candidate))) is { } unknown
-            ? $"The candidate {describe(unknown)} uses another library or a version before 0.8.0. If it is Curator's LeaderLatch, the request "
+            ? $"The candidate {describe(unknown)} uses another library. If it is Curator's LeaderLatch, the request "
                 + "can leave the election without a working leader. Nothing was changed."
             : null;
 }

@@ -11,7 +11,7 @@ internal static partial class PartitionLog
     public static partial void AssignmentRefused(this ILogger logger, ZnodePath path, string reason);
 
     [LoggerMessage(3412, LogLevel.Information,
-        "The partitions of {Path} are assigned by hashing, because an instance runs a version before 0.8.0 or cannot store the assignment.")]
+        "The partitions of {Path} are assigned by hashing, because an instance cannot store the assignment.")]
     public static partial void PartitionHashingBegan(this ILogger logger, ZnodePath path);
 
     [LoggerMessage(3413, LogLevel.Information, "The partitions of {Path} are no longer assigned by hashing.")]
