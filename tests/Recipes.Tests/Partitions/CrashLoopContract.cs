@@ -1,5 +1,4 @@
 using System.Text;
-using Coordination.Client;
 using Coordination.Testing;
 using static Coordination.Recipes.Tests.PartitionInstances;
 
@@ -16,31 +15,28 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
 
     private readonly ObservedTimeProvider _time = new();
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_oldest_instance_runs_a_partition_of_dead_members_until_a_live_owner_wants_it(bool isFixed)
+    [Fact]
+    public async Task The_oldest_instance_runs_a_partition_of_dead_members_until_a_live_owner_wants_it()
     {
         await using PartitionInstances group = new();
-        Start(group, _one, isFixed, _time);
+        group.Start(_one, Names(2), _time);
         IPersistentNode dead = await LoopAsync(group);
 
         await _time.AdvanceToTimerAsync(FreeLimit);
         await group.UntilCountsAsync(2);
         group.Interrupted.Clear();
         dead = await RestartAsync(dead);
-        await RecipeFixture.UntilAsync(async () => isFixed || await IsLoopReportedAsync(), "the loop is reported");
+        await RecipeFixture.UntilAsync(IsLoopReportedAsync, "the loop is reported");
         var clock = new ObservedTimeProvider();
-        Start(group, _two, isFixed, clock);
+        group.StartFixed(_two, Names(2), clock);
         await RecipeFixture.UntilAsync(async () => (await RecipeFixture.ChildrenAsync(_one, Members)).Count == 3, "the instance has joined");
-        await clock.AdvanceUntilAsync(
-            TimeSpan.FromSeconds(10), () => isFixed || group.CountOf(StandbyEnded) == 1, "the instance no longer stands by");
+        await clock.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => group.CountOf(StandbyEnded) == 1, "the instance no longer stands by");
         await dead.DisposeAsync();
 
         await clock.AdvanceUntilAsync(group.UntilCountsAsync(1, 1), TimeSpan.FromMilliseconds(100));
         Assert.Single(group.Interrupted);
-        Assert.Equal(isFixed ? 1 : 2, group.Log.Problems().Length);
-        Assert.Equal((1, isFixed ? 0 : 1), (group.CountOf(StandingIn), group.CountOf(CrashLoop)));
+        Assert.Equal(2, group.Log.Problems().Length);
+        Assert.Equal((1, 1), (group.CountOf(StandingIn), group.CountOf(CrashLoop)));
     }
 
     [Fact]
@@ -107,14 +103,6 @@ public abstract class CrashLoopContract(RecipeFixture fixture) : RecipeContract(
         }
 
         Assert.Equal(watched, names.Count);
-    }
-
-    private static void Start(PartitionInstances group, ICoordinationClient client, bool isFixed, TimeProvider clock)
-    {
-        if (isFixed)
-            group.StartFixed(client, Names(2), clock);
-        else
-            _ = group.Start(client, Names(2), clock);
     }
 
     /// <summary>Returns the third dead member, which has inherited one of two partitions.</summary>

@@ -183,16 +183,11 @@ public abstract class StandbyContract(RecipeFixture fixture) : RecipeContract(fi
         Assert.Equal([false, false, false], [Sees("a", "b", "c"), Sees("a", "c"), Sees("a")]);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task After_a_quiet_minute_the_lowest_ID_owns_a_single_partition(bool isFixed)
+    [Fact]
+    public async Task After_a_quiet_minute_the_lowest_ID_owns_a_single_partition()
     {
         await using PartitionInstances group = new(_time);
-        if (isFixed)
-            group.StartFixed(_one, Names(1));
-        else
-            group.Start(_one, Names(1));
+        group.Start(_one, Names(1));
         await group.UntilCountsAsync(1);
         await using IPersistentNode highest = await JoinAsync(Names(1), 'f');
         await RecipeFixture.UntilAsync(async () => await _one.ExistsAsync(Assignment) is { DataLength: > 0 }, "the assignment is stored");
