@@ -74,7 +74,7 @@ internal static class Content
 
         await client.CreateLock("/locks/orders", new() { Identity = "worker-1" }).AcquireAsync();
         await client.CreateSemaphore("/locks/printers", 1, new() { Identity = "worker-1" }).AcquireAsync();
-        await client.CreateLeaderLatch("/leaders/orders", "worker-1").WaitForLeadershipAsync();
+        await client.CreateLeaderLatch("/leaders/orders", new LeaderLatchOptions { ParticipantId = "worker-1" }).WaitForLeadershipAsync();
         await client.CreateGroup("/groups/workers").Join("worker-1", Bytes("zone-a")).WaitUntilPresentAsync();
         await client.CreateBarrier("/barriers/start").CloseAsync();
         await using (IJobRun run = (await client.CreateJobLease("/jobs/report", new() { Identity = "worker-1" }).TryBeginAsync())!)

@@ -8,8 +8,7 @@ namespace Coordination.Recipes.Doctor;
 /// <summary>Describes background work in the same words for the dashboard and the tool.</summary>
 internal static class WorkFindings
 {
-    public const string Incomplete =
-        "Whether a partition has no owner is unknown, because the group stores no list. That is normal for CreatePartitioner with a fixed list.";
+    public const string Incomplete = "Whether a partition has no owner is unknown, because the group stores no list.";
 
     public const string Looping = "Instances keep leaving soon after their start, so new ones stand by at first. Look for an instance that keeps crashing.";
 
