@@ -1,7 +1,0 @@
-global using System.Threading.Channels;
-global using static ExampleContext;
-
-static class ExampleContext
-{
-    public static Task SendAsync(string item, CancellationToken cancellationToken) => Task.CompletedTask;
-}
