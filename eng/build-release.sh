@@ -1,32 +1,33 @@
 #!/usr/bin/env bash
-# Builds the server and the SDK of a release (the latest, or the version in the first argument) from the git history into
-# artifacts/release/VERSION. The slow suite runs them beside the current code. The script does nothing if they are already there.
-# Further arguments name more projects to build, such as Cli. ProductionApp is the current test application on the released SDK.
+# Builds the server and the SDK of the latest release from the git history into artifacts/release/VERSION, and copies its docs and
+# sources into the folder Source there. The slow suite uses them beside the current code. The script skips what is already there.
+# Arguments name more projects to build, such as Cli. ProductionApp is the current test application on the released SDK.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=${1:-0.10.0}
-case $version in
-    0.1.0) release=66be34c127882e9ec20668b28ff4a53089ba9995 ;;
-    0.1.1) release=77881be7b56441246fa3d1a08cb6593ff9a5107e ;;
-    0.2.0) release=08bcbf52a5c3fca4cb1d935a2db7d56055e03061 ;;
-    0.3.0) release=b21ca9fa528520a3661f695a8307ea015df93cbd ;;
-    0.4.0) release=c78380ce8028e1c1bf82a290dd3e3ab5a075191e ;;
-    0.5.0) release=bfd91203d5d83fb5154b36b4946cb06c81f33531 ;;
-    0.6.0) release=e128781b3e660e5df797b729397642be8aa64208 ;;
-    0.7.0) release=c2e156d09baf7ee02aa08a2c9246693dfa18048b ;;
-    0.8.0) release=a3d28d94487eddb13efb4c9429275d36d350111e ;;
-    0.10.0) release=2e45191c51b42be5bbe0bdf3b7d35059f8e5db4d ;;
-    *) echo "There is no release $version." >&2; exit 2 ;;
-esac
+version=0.10.0
+release=2e45191c51b42be5bbe0bdf3b7d35059f8e5db4d
 output=$PWD/artifacts/release/$version
 missing=()
-for project in Server Recipes "${@:2}"; do
+for project in Server Recipes "$@"; do
+    if [ ! -d "src/$project" ] && [ "$project" != ProductionApp ]; then
+        echo "There is no project '$project'. Name folders of src, or ProductionApp. This script builds only release $version." >&2
+        exit 2
+    fi
     [ -e "$output/$project/$release" ] || missing+=("$project")
 done
-[ ${#missing[@]} -gt 0 ] || exit 0
+[ ${#missing[@]} -gt 0 ] || [ ! -e "$output/Source/$release" ] || exit 0
 
 git cat-file -e "$release" 2>/dev/null || git fetch --quiet origin "$release"
+if [ ! -e "$output/Source/$release" ]; then
+    mkdir -p "$output/Source"
+    git archive "$release" README.md conf deploy docs src tests/Architecture.Tests/PublicApi tests/Slow/Architecture.Slow.Tests/ExampleContexts |
+        tar -x -C "$output/Source"
+    touch "$output/Source/$release"
+fi
+[ ${#missing[@]} -gt 0 ] || exit 0
+
+# The build runs outside this checkout, whose settings and commit must not apply to it.
 source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
 git archive "$release" | tar -x -C "$source"

@@ -22,12 +22,10 @@ require_line Directory.Build.props "<Version>$version</Version>"
 require_line deploy/helm/coordination/Chart.yaml "version: $version"
 require_line deploy/helm/coordination/Chart.yaml "appVersion: \"$version\""
 require_line CHANGELOG.md "## $version"
-for fixture in api/names.txt tool/json-fields.txt expected; do
-    if [ ! -e "tests/Releases/$version/$fixture" ]; then
-        echo "tests/Releases/$version/$fixture does not exist. Follow 'Freeze a release' in tests/Releases/README.md." >&2
-        status=1
-    fi
-done
+if [ ! -d "tests/Releases/$version/expected" ]; then
+    echo "tests/Releases/$version has no data. Follow 'Record a release' in tests/Releases/README.md." >&2
+    status=1
+fi
 
 [ "$status" -ne 0 ] || echo "Ready to tag v$version."
 exit "$status"

@@ -26,18 +26,12 @@ internal static class ApiDump
         miscellaneousOptions: SymbolDisplayMiscellaneousOptions.UseSpecialTypes | SymbolDisplayMiscellaneousOptions.EscapeKeywordIdentifiers
             | SymbolDisplayMiscellaneousOptions.IncludeNullableReferenceTypeModifier);
 
-    // Import internal members too, because adding an internal abstract member breaks external types that derive from its type.
-    private static readonly Lazy<CSharpCompilation> Probe = new(static () => CSharpCompilation.Create(
-        "probe",
-        references: ServerCompilation.PlatformReferences(),
-        options: new(OutputKind.DynamicallyLinkedLibrary, metadataImportOptions: MetadataImportOptions.Internal)));
-
-    public static IAssemblySymbol Load(string assemblyName) =>
-        Probe.Value.SourceModule.ReferencedAssemblySymbols.Single(symbol => symbol.Name == assemblyName);
+    private static readonly Lazy<CSharpCompilation> Probe =
+        new(static () => CSharpCompilation.Create("probe", references: ServerCompilation.PlatformReferences()));
 
     public static string Of(string assemblyName)
     {
-        IAssemblySymbol assembly = Load(assemblyName);
+        IAssemblySymbol assembly = Probe.Value.SourceModule.ReferencedAssemblySymbols.Single(symbol => symbol.Name == assemblyName);
         var text = new StringBuilder();
         foreach (INamedTypeSymbol type in Types(assembly.GlobalNamespace).OrderBy(type => type.ToDisplayString(), StringComparer.Ordinal))
             Append(text, type);
@@ -75,11 +69,11 @@ internal static class ApiDump
         || member.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute")
         || (member.ContainingType.TypeKind == TypeKind.Enum && member is IMethodSymbol);
 
-    public static bool IsVisible(ISymbol symbol) =>
+    private static bool IsVisible(ISymbol symbol) =>
         symbol.DeclaredAccessibility is Accessibility.Public or Accessibility.Protected or Accessibility.ProtectedOrInternal
         && (symbol.ContainingType is null || IsVisible(symbol.ContainingType));
 
-    public static IEnumerable<INamedTypeSymbol> Types(INamespaceOrTypeSymbol container)
+    private static IEnumerable<INamedTypeSymbol> Types(INamespaceOrTypeSymbol container)
     {
         foreach (ISymbol member in container.GetMembers())
         {

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Coordination.Testing;
 
 namespace Coordination.Architecture.Tests;
 
@@ -23,21 +22,13 @@ public sealed partial class DocumentationTests
         Rule.HasNoViolations(broken);
     }
 
-    /// <summary>The messages, configuration files and chart of the latest release link to these pages.</summary>
-    [Fact]
-    public void A_released_link_still_resolves_or_the_changelog_has_an_upgrade_step() => Rule.HasNoViolations(
-        from target in Repository.Text("tests/Architecture.Tests/ReleasedLinks.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        let problem = Problem("README.md", target)
-        where problem is not null && !ShownNames.InUpgradeSteps().Contains(target)
-        select $"{target} {problem}. {NameListing.Remedy(target)}");
-
     [Fact]
     public void Messages_and_comments_refer_only_to_current_doc_pages() => Rule.HasNoViolations(
         from file in Repository.Sources("src", "tests", "bench", "samples").Concat(Repository.Files("*", "conf", "deploy", "eng"))
-        from match in PagePath.Matches(Repository.Text(file))
-        let problem = Problem("README.md", match.Value) ?? (IsForwardingPage(match.Groups["page"].Value) ? "has moved" : null)
+        from page in PagesIn(Repository.Text(file))
+        let problem = Problem("README.md", page)
         where problem is not null
-        select $"{file}: {match.Value} {problem}");
+        select $"{file}: {page} {problem}");
 
     [Fact]
     public void The_table_of_contents_lists_every_page()
@@ -45,7 +36,7 @@ public sealed partial class DocumentationTests
         string contents = Repository.Text("docs/toc.yml");
 
         Rule.HasNoViolations(Repository.Files("*.md", "docs").Where(page =>
-            !IsForwardingPage(page) && !page.StartsWith("docs/site/", StringComparison.Ordinal)
+            !page.StartsWith("docs/site/", StringComparison.Ordinal)
             && !contents.Contains($"href: {page["docs/".Length..]}\n", StringComparison.Ordinal)));
     }
 
@@ -61,9 +52,9 @@ public sealed partial class DocumentationTests
         Assert.NotEmpty(named);
     }
 
-    private static bool IsForwardingPage(string page) => Repository.Text(page).StartsWith("This page has moved", StringComparison.Ordinal);
+    internal static IEnumerable<string> PagesIn(string text) => PagePath.Matches(text).Select(static match => match.Value);
 
-    private static string? Problem(string document, string target)
+    internal static string? Problem(string document, string target)
     {
         string[] parts = target.Split('#', 2);
         string folder = Path.GetDirectoryName(Path.Combine(Repository.Root, document))!;
@@ -89,7 +80,7 @@ public sealed partial class DocumentationTests
     [GeneratedRegex(@"\[(?<text>[^\]]*)\]\((?<target>[^)\s]+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Link { get; }
 
-    [GeneratedRegex(@"(?<page>\bdocs/[\w/-]+\.md)(#[\w-]+)?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md(#[\w-]+)?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex PagePath { get; }
 
     [GeneratedRegex(@"`(?<file>[\w./]+\.cs)`", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]

@@ -14,12 +14,15 @@ internal static class Repository
     /// <summary>Returns the C# files under the given folders, as paths relative to the root with <c>/</c> separators.</summary>
     public static IEnumerable<string> Sources(params string[] folders) => Files("*.cs", folders);
 
-    public static IEnumerable<string> Files(string pattern, params string[] folders) =>
+    public static IEnumerable<string> Files(string pattern, params string[] folders) => FilesIn(Root, pattern, folders);
+
+    /// <summary>Lists the files of any checkout, such as a release's.</summary>
+    public static IEnumerable<string> FilesIn(string root, string pattern, params string[] folders) =>
         from folder in folders
-        let directory = Path.Combine(Root, folder)
+        let directory = Path.Combine(root, folder)
         where Directory.Exists(directory)
         from file in Directory.EnumerateFiles(directory, pattern, SearchOption.AllDirectories)
-        let relative = Path.GetRelativePath(Root, file).Replace('\\', '/')
+        let relative = Path.GetRelativePath(root, file).Replace('\\', '/')
         where !relative.Split('/').Any(part => part is "bin" or "obj" or "artifacts" or "TestResults")
         orderby relative
         select relative;

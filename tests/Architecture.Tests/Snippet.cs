@@ -9,7 +9,7 @@ internal static class Snippet
     private static readonly CSharpCompilation Empty = CSharpCompilation.Create(
         "empty",
         references: [MetadataReference.CreateFromFile(typeof(object).Assembly.Location)],
-        options: new(OutputKind.DynamicallyLinkedLibrary, concurrentBuild: false, metadataImportOptions: MetadataImportOptions.Internal));
+        options: new(OutputKind.DynamicallyLinkedLibrary, concurrentBuild: false));
 
     public static CSharpCompilation Compile(string assemblyName, string source) =>
         Empty.WithAssemblyName(assemblyName).AddSyntaxTrees(CSharpSyntaxTree.ParseText(source));
@@ -22,13 +22,6 @@ internal static class Snippet
         using MemoryStream image = new();
         Rule.HasNoViolations(Errors(compilation.Emit(image, options: new EmitOptions(metadataOnly: true)).Diagnostics));
         return MetadataReference.CreateFromImage(image.ToArray());
-    }
-
-    /// <summary>Compiles the source and reads it back from metadata, as the API tests read a package.</summary>
-    public static IAssemblySymbol Load(string source)
-    {
-        MetadataReference image = Emit(Compile("snippet", source));
-        return (IAssemblySymbol)Empty.AddReferences(image).GetAssemblyOrModuleSymbol(image)!;
     }
 
     private static IEnumerable<string> Errors(IEnumerable<Diagnostic> diagnostics) =>

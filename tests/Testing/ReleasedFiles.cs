@@ -1,6 +1,6 @@
 namespace Coordination.Testing;
 
-/// <summary>Locates the API listings and data directories of past releases in tests/Releases.</summary>
+/// <summary>Locates the data directories of past releases in tests/Releases.</summary>
 public static class ReleasedFiles
 {
     private static readonly string Root = RepositoryRoot.Combine("tests", "Releases");
@@ -9,13 +9,10 @@ public static class ReleasedFiles
     public static IReadOnlyList<string> Versions =>
         [.. new DirectoryInfo(Root).EnumerateDirectories().Select(static release => release.Name).OrderBy(Version.Parse)];
 
-    /// <summary>The latest release. Only it has listings, and the gate builds only it.</summary>
-    public static string Latest => Versions.MaxBy(Version.Parse)!;
-
     /// <summary>
-    /// The version from <c>FREEZE_RELEASE</c>, for which the tests write new files to tests/Releases. It is null in an ordinary test run.
+    /// The latest release before this build, whose own data is recorded before it is released. The tests run no programs of earlier ones.
     /// </summary>
-    public static string? VersionToFreeze => Environment.GetEnvironmentVariable("FREEZE_RELEASE") is { Length: > 0 } release ? release : null;
+    public static string Latest => Versions.Last(static release => release != typeof(ReleasedFiles).Assembly.GetName().Version!.ToString(3));
 
     /// <summary>Returns the given release and all later ones.</summary>
     public static IEnumerable<string> Since(string first) => Versions.Where(release => Version.Parse(release) >= Version.Parse(first));
