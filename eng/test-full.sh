@@ -45,13 +45,13 @@ needs_of() {
     case $1 in
         fast | jitter | swedish | site | simulator | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
         dotnet10 | dotnet11 | kazoo | kazoo-ensemble) echo peers ;;
-        Architecture.Slow.Tests) echo solution ;;
+        Architecture.Slow.Tests) echo solution released_source ;;
         Browser | Compatibility.Tests | Frameworks.Tests | Fuzz.Tests | Proof.Tests) echo peers server ;;
-        Integrations.Slow.Tests) echo peers releases ;;
+        Integrations.Slow.Tests) echo peers release ;;
         Platform.Tests) echo peers server platforms ;;
-        Cli.Slow.Tests) echo peers server releases helm tool ready_to_run_tool ;;
-        Kubernetes) echo peers server releases helm kubernetes tool ;;
-        *) echo peers server releases ;;
+        Cli.Slow.Tests) echo peers server release helm tool ready_to_run_tool ;;
+        Kubernetes) echo peers server release helm kubernetes tool ;;
+        *) echo peers server release ;;
     esac
 }
 
@@ -59,6 +59,8 @@ prepare_peers() { eng/install-peers.sh; }
 prepare_helm() { eng/install-helm.sh; }
 prepare_kubernetes() { eng/install-kubernetes.sh; }
 prepare_platforms() { eng/build-platforms.sh; }
+prepare_release() { eng/build-release.sh Cli Caching ProductionApp; }
+prepare_released_source() { eng/build-release.sh; }
 prepare_solution() { dotnet build tests/Slow/Slow.sln; }
 prepare_tool() { install_tool Native; }
 prepare_ready_to_run_tool() { install_tool ReadyToRun; }
@@ -67,14 +69,6 @@ prepare_server() {
     local runtime
     runtime=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
     Analyze=false dotnet publish src/Server --runtime "$runtime" --artifacts-path artifacts/publishing --output artifacts/server
-}
-
-prepare_releases() {
-    eng/build-release.sh 0.1.0 && eng/build-release.sh 0.1.1 && eng/build-release.sh 0.2.0 Cli Caching ProductionApp &&
-        eng/build-release.sh 0.3.0 Cli Caching ProductionApp && eng/build-release.sh 0.4.0 Caching ProductionApp &&
-        eng/build-release.sh 0.5.0 Caching ProductionApp && eng/build-release.sh 0.6.0 Cli Caching ProductionApp &&
-        eng/build-release.sh 0.7.0 Cli Caching ProductionApp && eng/build-release.sh 0.8.0 Cli Caching ProductionApp &&
-        eng/build-release.sh 0.10.0 Cli Caching ProductionApp
 }
 
 # install_tool CODE: packs and installs one build of the tool. A separate NuGet cache avoids a stale package of the same version.

@@ -32,7 +32,7 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v6
         with:
-          # eng/build-release.sh builds earlier releases from the history.
+          # eng/build-release.sh builds the latest release from the history.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-dotnet@v5

@@ -10,33 +10,6 @@ public enum MemberKind
 
     Apache,
 
-    /// <summary>The Coordination server of release 0.1.0. Only the full suite builds it.</summary>
-    Released,
-
-    /// <summary>The Coordination server of release 0.1.1. Only the full suite builds it.</summary>
-    SecondRelease,
-
-    /// <summary>The Coordination server of release 0.2.0. Only the full suite builds it.</summary>
-    ThirdRelease,
-
-    /// <summary>The Coordination server of release 0.3.0. Only the full suite builds it.</summary>
-    FourthRelease,
-
-    /// <summary>The Coordination server of release 0.4.0. Only the full suite builds it.</summary>
-    FifthRelease,
-
-    /// <summary>The Coordination server of release 0.5.0. Only the full suite builds it.</summary>
-    SixthRelease,
-
-    /// <summary>The Coordination server of release 0.6.0. Only the full suite builds it.</summary>
-    SeventhRelease,
-
-    /// <summary>The Coordination server of release 0.7.0. Only the full suite builds it.</summary>
-    EighthRelease,
-
-    /// <summary>The Coordination server of release 0.8.0. Only the full suite builds it.</summary>
-    NinthRelease,
-
     /// <summary>The Coordination server of the latest release.</summary>
     LatestRelease,
 }

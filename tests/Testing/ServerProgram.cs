@@ -17,17 +17,8 @@ public static class ServerProgram
             ? [published]
             : [Host(), Path.Combine(AppContext.BaseDirectory, "Coordination.Server.dll")];
 
-    /// <summary>Returns the command of a released server. Skips the test unless <c>eng/build-release.sh</c> has built it.</summary>
-    public static IReadOnlyList<string> ReleasedCommand(string version)
-    {
-        string missing = $"The released server is not built. Run eng/build-release.sh {version}.";
-        string server = Path.GetFullPath(ReleasedFiles.PathOf($"../../artifacts/release/{version}/Server/Coordination.Server.dll"));
-        if (File.Exists(server))
-            return [Host(), server];
-
-        bool isRequired = Environment.GetEnvironmentVariable(Peers.RequiredVariable) == "1";
-        throw new FileNotFoundException(isRequired ? missing : Peers.SkipToken + missing, server);
-    }
+    /// <summary>The command of the latest release's server.</summary>
+    public static IReadOnlyList<string> ReleasedCommand => [Host(), ReleasedBuild.Server];
 
     /// <summary>Returns the command that starts a server with a <c>zoo.cfg</c>. Skips the test if that server is not installed.</summary>
     internal static string[] CommandFor(
@@ -48,8 +39,8 @@ public static class ServerProgram
 
         if (kind == MemberKind.Current)
             return [.. current ?? Command, file, .. defines];
-        if (kind != MemberKind.Apache)
-            return [.. ReleasedCommand(VersionOf(kind)), file, .. defines];
+        if (kind == MemberKind.LatestRelease)
+            return [.. ReleasedCommand, file, .. defines];
 
         Peers.Require(Peer.Apache);
         return
@@ -65,20 +56,6 @@ public static class ServerProgram
     /// <summary>Whether an exited server process failed because one of its ports was in use.</summary>
     internal static bool FailedToBind(RunningProcess process) =>
         process.ExitCode == AddressInUse || $"{process.Output}{process.Error}".Contains("BindException", StringComparison.Ordinal);
-
-    private static string VersionOf(MemberKind kind) => kind switch
-    {
-        MemberKind.Released => "0.1.0",
-        MemberKind.SecondRelease => "0.1.1",
-        MemberKind.ThirdRelease => "0.2.0",
-        MemberKind.FourthRelease => "0.3.0",
-        MemberKind.FifthRelease => "0.4.0",
-        MemberKind.SixthRelease => "0.5.0",
-        MemberKind.SeventhRelease => "0.6.0",
-        MemberKind.EighthRelease => "0.7.0",
-        MemberKind.NinthRelease => "0.8.0",
-        _ => ReleasedFiles.Latest,
-    };
 
     private static string Host() =>
         Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.Loader;
 using Coordination.Server;
 using Coordination.Testing;
@@ -10,23 +9,21 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Integrations.Slow.Tests;
 
-/// <summary>Runs the cache of an earlier release, which eng/build-release.sh builds, beside the current one.</summary>
+/// <summary>Runs the cache of the latest release, which eng/build-release.sh builds, beside the current one.</summary>
 public sealed class PreviousReleaseCacheTests
 {
-    private static readonly Dictionary<string, ReleaseContext> Releases =
-        ((string[])["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", ReleasedFiles.Latest])
-            .ToDictionary(static version => version, static version => new ReleaseContext(version), StringComparer.Ordinal);
+    private static readonly ReleasedAssemblies Released = new("Caching");
 
-    public static MatrixTheoryData<string, string, bool> Changes => new(Releases.Keys, ["key", "tag", "*", "set"], [true, false]);
+    public static MatrixTheoryData<string, bool> Changes => new(["key", "tag", "*", "set"], [true, false]);
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public async Task Each_version_sees_the_changes_of_the_other(string version, string by, bool releasedStarts)
+    public async Task Each_version_sees_the_changes_of_the_other(string by, bool releasedStarts)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         var shared = new SecondLevel();
-        await using ServiceProvider first = Start(releasedStarts ? Releases[version] : AssemblyLoadContext.Default, server, shared);
-        await using ServiceProvider second = Start(releasedStarts ? AssemblyLoadContext.Default : Releases[version], server, shared);
+        await using ServiceProvider first = Start(releasedStarts ? Released.Context : AssemblyLoadContext.Default, server, shared);
+        await using ServiceProvider second = Start(releasedStarts ? AssemblyLoadContext.Default : Released.Context, server, shared);
         (HybridCache writer, HybridCache reader) = (first.GetRequiredService<HybridCache>(), second.GetRequiredService<HybridCache>());
         Assert.NotEqual(writer.GetType(), reader.GetType());
 
@@ -64,17 +61,4 @@ public sealed class PreviousReleaseCacheTests
 
     /// <summary>HybridCache ignores a second level whose type is exactly MemoryDistributedCache.</summary>
     private sealed class SecondLevel() : MemoryDistributedCache(Options.Create(new MemoryDistributedCacheOptions()));
-
-    private sealed class ReleaseContext(string version) : AssemblyLoadContext
-    {
-        protected override Assembly? Load(AssemblyName assemblyName)
-        {
-            if (!assemblyName.Name!.StartsWith("Coordination.", StringComparison.Ordinal))
-                return null;
-
-            string folder = RepositoryRoot.Combine("artifacts", "release", version, "Caching");
-            Assert.True(Directory.Exists(folder), $"{folder} does not exist. Run eng/build-release.sh {version} Caching.");
-            return LoadFromAssemblyPath(Path.Combine(folder, $"{assemblyName.Name}.dll"));
-        }
-    }
 }

@@ -2,7 +2,7 @@ using Coordination.Recipes;
 
 namespace Coordination.ProductionApp;
 
-/// <summary>A job that ignores its token, and finishes 6 s after shutdown begins. The grace period of release 0.2.0 is 5 s.</summary>
+/// <summary>A job that ignores its token, and finishes 6 s after shutdown begins.</summary>
 internal sealed class Export(IHostApplicationLifetime lifetime) : IScheduledJob
 {
     public async Task RunAsync(ScheduledJobContext context, CancellationToken cancellationToken)

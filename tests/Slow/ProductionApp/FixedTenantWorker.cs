@@ -3,7 +3,7 @@ using Coordination.Recipes;
 
 namespace Coordination.ProductionApp;
 
-/// <summary>Shares the tenants that are configured at startup, as an application had to until release 0.7.0.</summary>
+/// <summary>Shares the tenants that are configured at startup.</summary>
 internal sealed class FixedTenantWorker(ICoordinationClient client, IConfiguration configuration, IHostEnvironment host) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => client

@@ -9,14 +9,10 @@ internal static class TenantWork
 
     public static void AddTo(WebApplicationBuilder builder)
     {
-#if PARTITIONED_SERVICES
-        if (!builder.Configuration.GetValue<bool>("fixed"))
-        {
+        if (builder.Configuration.GetValue<bool>("fixed"))
+            builder.Services.AddHostedService<FixedTenantWorker>();
+        else
             TenantWorker.AddTo(builder);
-            return;
-        }
-#endif
-        builder.Services.AddHostedService<FixedTenantWorker>();
     }
 
     public static async Task RunAsync(Partition tenant, IHostEnvironment host, CancellationToken end)

@@ -1,4 +1,3 @@
-#if PARTITIONED_SERVICES
 using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Recipes;
@@ -22,4 +21,3 @@ internal sealed class TenantWorker(IHostEnvironment host, IConfiguration configu
         throw new IOException("The connection string is wrong.");
     }
 }
-#endif

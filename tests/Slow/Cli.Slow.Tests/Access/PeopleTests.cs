@@ -1,4 +1,5 @@
 using Coordination.Cli.Tests.Applications;
+using Coordination.Testing;
 using static Coordination.Cli.Tests.Applications.SecuredServer;
 
 namespace Coordination.Cli.Slow.Tests.Access;
@@ -52,14 +53,19 @@ public sealed class PeopleTests
     }
 
     [Fact]
-    public async Task A_person_stays_confined_while_release_0_3_0_changes_the_applications_and_people()
+    public async Task A_person_stays_confined_while_the_latest_release_changes_the_applications_and_people()
     {
         await using SecuredServer server = await StartAsync();
         await server.SucceedAsync("app add billing", "cert issue ann --full --app billing");
 
-        await ReleasedTool.RunAsync(server, "app add orders", "cert issue cem --full", "app add ann");
-        await server.DenyAsync($"ls /apps/orders {Ann}", $"ls /apps/ann {Ann}");
-        await ReleasedTool.RunAsync(server, "app remove ann --yes", "app add billing");
+        foreach (string line in (string[])["app add orders", "cert issue cem --full", "app add billing"])
+        {
+            await ProcessRunner.CheckAsync(
+                ReleasedBuild.Tool, [.. line.Split(' '), "--context", "ensemble/context.json"],
+                new() { WorkingDirectory = server.Tool.Directory.Path }, Cancellation);
+        }
+
+        await server.DenyAsync($"ls /apps/orders {Ann}");
         await server.SucceedAsync("app add shop", $"create /a {AsAnn}");
 
         await server.DenyAsync($"ls /apps/shop {Ann}", $"ls / {Ann}");

@@ -63,8 +63,7 @@ public sealed class ReplacementTests : IAsyncDisposable
     [Fact]
     public async Task Applications_with_the_old_root_keep_taking_locks_through_a_replacement_and_restarts()
     {
-        string released = RepositoryRoot.Combine($"artifacts/release/{ReleasedFiles.Latest}/ProductionApp/Coordination.ProductionApp");
-        Assert.True(File.Exists(released), $"Run eng/build-release.sh {ReleasedFiles.Latest} ProductionApp.");
+        string released = ReleasedBuild.Application;
         (ProductionApplication orders, _) = await _production.StartAsync();
         ProductionApplication billing = await _production.StartApplicationAsync("billing", released);
         string[] sessions = [await orders.GetAsync("/session"), await billing.GetAsync("/session")];
@@ -119,15 +118,13 @@ public sealed class ReplacementTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_ensemble_from_release_0_3_0_recovers_from_a_lost_folder()
+    public async Task An_ensemble_from_the_latest_release_recovers_from_a_lost_folder()
     {
-        _production.Tool = RepositoryRoot.Combine("artifacts/release/0.3.0/Cli/Coordination.Cli");
-        Assert.True(File.Exists(_production.Tool), "Run eng/build-release.sh 0.3.0 Cli.");
+        _production.Tool = ReleasedBuild.Tool;
         await _production.FollowAsync("Start the ensemble");
         await SucceedAsync("app add orders");
         _production.Tool = ProductionEnsemble.CurrentTool;
         await _production.RestartMemberAsync(1);
-        await FailAsync("authority start --wait 0s", "after 0.3.0");
         await SucceedAsync("cert issue nightly --backup", Backup);
         await AssertBackupCertificateIsRejectedAsync();
         await _production.RestartMemberAsync(2);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Coordination.Cli.Slow.Tests.Access;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
@@ -10,9 +9,6 @@ public sealed class GrowthTests
 {
     private const string ThreeVoters = "1 voter, 2 voter, 3 voter";
 
-    /// <summary>The last release whose tool left the members' folders outdated.</summary>
-    private const string EarlierRelease = "0.6.0";
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -20,7 +16,7 @@ public sealed class GrowthTests
     {
         await using NamedHosts hosts = await NamedHosts.CreateAsync();
         hosts.ServerArguments = [];
-        Use(hosts, isUpgraded ? ReleasedTool.PathOf(EarlierRelease) : ProductionEnsemble.CurrentTool);
+        Use(hosts, isUpgraded ? ReleasedBuild.Tool : ProductionEnsemble.CurrentTool);
         await hosts.InitAsync(members: 1);
         await hosts.ShellAsync("cp -R ensemble/member-1 first-copy; touch first-copy/data/initialize");
         await hosts.SucceedAsync("app add orders");
@@ -51,8 +47,6 @@ public sealed class GrowthTests
         await hosts.ShellAsync("cp -RT first-copy host-1");
         await hosts.ServeAsync(1);
         await CheckAsync();
-        if (isUpgraded)
-            await RepairFoldersAsync(hosts);
 
         await hosts.KillAsync(1);
         await requests.ProgressAsync();
@@ -103,7 +97,7 @@ public sealed class GrowthTests
         await hosts.ServeAsync(1);
         await CheckAsync();
 
-        hosts.Server = [ReleasedTool.PathOf(EarlierRelease), "serve"];
+        hosts.Server = [ReleasedBuild.Tool, "serve"];
         for (int id = 1; id <= 3; id++)
         {
             await hosts.ServeAsync(id);
@@ -156,13 +150,6 @@ public sealed class GrowthTests
         }
 
         Assert.Equal(ThreeVoters, await hosts.MembersAsync());
-    }
-
-    private static async Task RepairFoldersAsync(NamedHosts hosts)
-    {
-        string findings = await hosts.ExpectAsync(ExitCodes.CheckFailed, "doctor --strict");
-        Assert.Contains("outdated in member-1, member-2, member-3", findings, StringComparison.Ordinal);
-        await hosts.SucceedAsync(findings.Split("To update them, run: coordination ")[1].Split('\n')[0]);
     }
 
     private static async Task RestoreOntoNewDisksAsync(NamedHosts hosts)

@@ -84,21 +84,18 @@ public sealed class MemberAddressTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_TLS_port_is_not_listed_while_a_member_runs_release_0_2_0_or_is_down()
+    public async Task A_TLS_port_is_not_listed_while_a_member_is_down()
     {
         QuorumConfiguration before = await StoredListAsync();
         string port = _production.ConnectionString.Split(',')[0].Split(':')[1];
         string[] change = ["members", "add", $"1={before.Find(1)}", "--tls-port", port, "--replace", "--force"];
-        _production.Tool = RepositoryRoot.Combine("artifacts/release/0.2.0/Cli/Coordination.Cli");
+
+        await _production.Members[3].StopAsync(Hang.Limit);
+        Assert.Contains("To list a TLS port", (await _production.RunAsync(change)).Error, StringComparison.Ordinal);
+
+        _production.Tool = ReleasedBuild.Tool;
         await _production.RestartMemberAsync(3);
         _production.Tool = ProductionEnsemble.CurrentTool;
-
-        Assert.Contains("0.3.0 or later", (await _production.RunAsync(change)).Error, StringComparison.Ordinal);
-        Assert.False(_production.Members[3].HasExited);
-        await _production.Members[3].StopAsync(Hang.Limit);
-        Assert.Contains("0.3.0 or later", (await _production.RunAsync(change)).Error, StringComparison.Ordinal);
-
-        await _production.RestartMemberAsync(3);
         await _production.SucceedAsync(change);
     }
 

@@ -11,7 +11,7 @@ public sealed class NamedMemberTests
     public async Task A_voter_joins_released_servers_beside_a_dead_voter()
     {
         await using NamedHosts hosts = await CreateAsync();
-        hosts.Server = ServerProgram.ReleasedCommand(ReleasedFiles.Latest);
+        hosts.Server = ServerProgram.ReleasedCommand;
         await hosts.InitAsync(members: 3);
         await hosts.KillAsync(1);
         await hosts.WaitForVotersAsync(2);
@@ -49,7 +49,7 @@ public sealed class NamedMemberTests
     {
         string add = $"members add {LineOf(3)}";
         await using NamedHosts hosts = await CreateAsync();
-        hosts.Server = ServerProgram.ReleasedCommand(ReleasedFiles.Latest);
+        hosts.Server = ServerProgram.ReleasedCommand;
         await hosts.InitAsync(members: 1);
         await hosts.SucceedAsync($"members prepare {LineOf(3)}");
         Assert.Contains("election port", await hosts.ExpectAsync(ExitCodes.CheckFailed, add), StringComparison.Ordinal);

@@ -18,7 +18,7 @@ public sealed class QuietEnsembleTests
     // One test watches all mixed ensembles, so that they share the time.
     [Fact]
     public Task Healthy_mixed_ensembles_log_no_warning() => Assert.AllAsync(
-        Array.ConvertAll([MemberKind.LatestRelease, MemberKind.FourthRelease, MemberKind.ThirdRelease, MemberKind.Apache], WatchMixedAsync),
+        Array.ConvertAll([MemberKind.LatestRelease, MemberKind.Apache], WatchMixedAsync),
         static watching => watching.WaitAsync(Cancellation));
 
     private static async Task WatchMixedAsync(MemberKind other)
@@ -33,7 +33,7 @@ public sealed class QuietEnsembleTests
         await using var tool = new TestTool();
         tool.Variables["COORDINATION_SERVER"] = ensemble.ConnectionString;
 
-        bool answersPeerChecks = other is MemberKind.LatestRelease or MemberKind.FourthRelease;
+        bool answersPeerChecks = other == MemberKind.LatestRelease;
         await WatchAsync(tool, [.. ensemble.Members.Select(static member => member.Process)], unverified: answersPeerChecks ? [] : [2]);
         if (!answersPeerChecks)
             await tool.WaitForFindingAsync("peers note", "voter 2");

@@ -20,6 +20,9 @@ internal sealed class RivalRequests : IAsyncDisposable
         _callers = [.. instances.Select((instance, i) => CallAsync(instance, _answers[i]))];
     }
 
+    /// <summary>The bodies of the failed requests.</summary>
+    public ConcurrentQueue<string> Failures { get; } = new();
+
     /// <summary>Waits until each instance has held the lock 40 more times, and checks all answers so far.</summary>
     public async Task ProgressAsync()
     {
@@ -45,8 +48,8 @@ internal sealed class RivalRequests : IAsyncDisposable
     {
         while (!_isStopping)
         {
-            if (await instance.SendAsync("/exclusive") is (true, var body))
-                answers.Enqueue(body);
+            (bool isSuccess, string body) = await instance.SendAsync("/exclusive");
+            (isSuccess ? answers : Failures).Enqueue(body);
         }
     }
 }

@@ -11,8 +11,6 @@ public sealed class OnControlPlane : ICollectionFixture<ControlPlane>;
 [Collection(nameof(OnControlPlane))]
 public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
 {
-    private const string Release011 = "77881be7b56441246fa3d1a08cb6593ff9a5107e";
-
     private static readonly string Chart = Installation.Chart;
 
     private readonly TempDirectory _directory = new();
@@ -86,29 +84,16 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task Chart_version_0_1_1_can_be_upgraded_with_the_Helm_reuse_values_option_and_rolled_back()
+    public async Task The_released_chart_can_be_upgraded_with_the_Helm_reuse_values_option_and_rolled_back()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
-        await zk.InstallAsync(3, await ReleasedChartAsync());
+        await zk.InstallAsync(3, ReleasedBuild.Chart);
 
         await zk.HelmAsync("upgrade", "zk", Chart, "--reuse-values");
         await zk.ServesAsync(3);
-        Assert.DoesNotContain("0.1.1", zk.Member(1).Spec.Each("spec.containers").Single().Text("image"), StringComparison.Ordinal);
+        Assert.DoesNotContain(ReleasedFiles.Latest, zk.Member(1).Spec.Each("spec.containers").Single().Text("image"), StringComparison.Ordinal);
         await EmptyAndOutdatedMembersDoNotServeAsync(zk);
         await zk.HelmAsync("rollback", "zk", "1");
-        await zk.ServesAsync(3);
-    }
-
-    [Fact]
-    public async Task An_upgrade_from_chart_version_0_1_1_is_refused_if_it_also_changes_the_replica_count()
-    {
-        await using Installation zk = await Installation.CreateAsync(plane);
-        await zk.InstallAsync(3, await ReleasedChartAsync());
-
-        ProcessResult upgrade = await zk.TryHelmAsync("upgrade", "zk", Chart, "--reuse-values", "--set", "replicas=1");
-
-        Assert.Contains("replicas", upgrade.Error, StringComparison.Ordinal);
-        Assert.NotEqual(0, upgrade.ExitCode);
         await zk.ServesAsync(3);
     }
 
@@ -258,12 +243,4 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     /// <summary>Applies the rendered templates as Argo CD does, so the chart cannot see the cluster or an earlier release.</summary>
     private static async Task ApplyAsync(Installation zk, int replicas) =>
         await zk.KubectlAsync(["apply", "--filename=-"], await zk.HelmAsync(["template", "zk", Chart, HelmChart.Open, .. zk.Values(replicas)]));
-
-    private async Task<string> ReleasedChartAsync()
-    {
-        ServerProgram.ReleasedCommand("0.1.1");
-        string archive = _directory.Combine("coordination-0.1.1.tgz");
-        await ProcessRunner.CheckAsync("git", ["-C", ControlPlane.Repository, "archive", "--output", archive, $"{Release011}:deploy/helm"]);
-        return archive;
-    }
 }

@@ -7,7 +7,6 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 [Collection(nameof(OnControlPlane))]
 public sealed class ChartRolloutTests(ControlPlane plane)
 {
-    private const string Release040 = "c78380ce8028e1c1bf82a290dd3e3ab5a075191e";
     private const string ChartTimeouts = "config.tickTime=2000,config.initLimit=10,config.syncLimit=5";
 
     // A cluster caches for 30 s, and the chart pauses for 35 s. Ten such rollouts take too long, so both are shortened by default.
@@ -28,10 +27,7 @@ public sealed class ChartRolloutTests(ControlPlane plane)
         for (int i = 1; i <= rollouts; i++)
         {
             long start = Stopwatch.GetTimestamp();
-
-            // The server delays its own readiness if the tag names a release that can. Otherwise the kubelet does.
-            string tag = i % 2 == 0 ? $"build-{i}" : $"0.6.0-{i}";
-            await shell.RunAsync(OperatorShell.CommandsOf("Upgrade").Replace("YOUR_TAG", tag, StringComparison.Ordinal));
+            await shell.RunAsync(OperatorShell.CommandsOf("Upgrade").Replace("YOUR_TAG", $"build-{i}", StringComparison.Ordinal));
             TestContext.Current.TestOutputHelper?.WriteLine($"Rollout {i} took {Stopwatch.GetElapsedTime(start)}.");
             await application.AssertUndisturbedAsync();
         }
@@ -41,23 +37,20 @@ public sealed class ChartRolloutTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task No_request_fails_and_no_lock_is_lost_in_an_upgrade_from_release_0_4_0()
+    public async Task No_request_fails_and_no_lock_is_lost_in_an_upgrade_from_the_latest_release()
     {
-        ServerProgram.ReleasedCommand("0.4.0");
-        using var directory = new TempDirectory();
-        string released = directory.Combine("coordination-0.4.0.tgz");
-        await ProcessRunner.CheckAsync("git", ["-C", ControlPlane.Repository, "archive", "--output", released, $"{Release040}:deploy/helm"]);
+        string image = $"coordination:{ReleasedFiles.Latest}";
         await using Installation zk = await Installation.CreateAsync(plane);
-        await zk.InstallAsync(3, released, await zk.CreateSuperuserAsync(), ChartTimeouts);
+        await zk.InstallAsync(3, ReleasedBuild.Chart, await zk.CreateSuperuserAsync(), ChartTimeouts);
         await using ApplicationPod application = await ApplicationPod.StartPlainAsync(zk);
         zk.Kubelet.Network.DnsCacheTime = TimeSpan.FromSeconds(CacheSeconds);
         IEnumerable<string?> Images() => zk.Kubelet.Ready.Select(static pod => pod.Spec.Each("spec.containers").Single().Text("image"));
-        Assert.Equal(["coordination:0.4.0"], Images().Distinct());
+        Assert.Equal([image], Images().Distinct());
 
         await zk.UpgradeAsync($"{Pause},upgradeCheck.enabled=true");
         await zk.ServesAsync(3);
 
-        Assert.DoesNotContain("coordination:0.4.0", Images());
+        Assert.DoesNotContain(image, Images());
         await application.AssertUndisturbedAsync();
         Assert.Equal(1, zk.Workload.Holds);
     }

@@ -142,9 +142,10 @@ internal sealed class ContainerRuntime(string directory)
             case [ApplicationImage]:
                 Link("app", $"/image/app/{Path.GetFileName(ProductionEnsemble.CurrentApplication)}");
                 return [(Path.GetDirectoryName(ProductionEnsemble.CurrentApplication)!, "/image/app")];
-            case [.., var tag] when tag is "0.1.1" or "0.4.0" or "0.5.0":
+            case [.., var tag] when tag == ReleasedFiles.Latest:
                 Link("Coordination.Server", "/image/server/Coordination.Server");
-                return [(Path.GetDirectoryName(ServerProgram.ReleasedCommand(tag)[^1])!, "/image/server")];
+                Link("coordination", "/image/tool/Coordination.Cli");
+                return [(ReleasedBuild.FolderOf("Server"), "/image/server"), (ReleasedBuild.FolderOf("Cli"), "/image/tool")];
             default:
                 Link("Coordination.Server", "/image/server/Coordination.Server");
                 Link("coordination", "/image/tool/Coordination.Cli");

@@ -7,7 +7,6 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 [Collection(nameof(OnControlPlane))]
 public sealed class TlsChoiceTests(ControlPlane plane) : IDisposable
 {
-    private const string Release0100 = "2e45191c51b42be5bbe0bdf3b7d35059f8e5db4d";
     private const string Choose = "Choose TLS or an open ensemble";
     private const string ClientTls = "tls.client.enabled=true,tls.client.existingSecret=a";
     private const string MemberTls = "tls.members.enabled=true,tls.members.existingSecret=b";
@@ -20,11 +19,9 @@ public sealed class TlsChoiceTests(ControlPlane plane) : IDisposable
     [Theory]
     [InlineData("replicas=3")]
     [InlineData(ClientTls)]
-    public async Task An_installation_of_release_0_10_0_upgrades_without_a_choice(string values)
+    public async Task An_installation_of_the_latest_release_upgrades_without_a_choice(string values)
     {
-        string released = _directory.Combine("coordination-0.10.0.tgz");
-        await ProcessRunner.CheckAsync("git", ["-C", ControlPlane.Repository, "archive", "--output", released, $"{Release0100}:deploy/helm"]);
-        await SucceedAsync("install", "zk", released, "--create-namespace", "--set", values);
+        await SucceedAsync("install", "zk", ReleasedBuild.Chart, "--create-namespace", "--set", values);
         string before = await ConfigurationAsync();
 
         await SucceedAsync("upgrade", "zk", Installation.Chart, "--reuse-values");

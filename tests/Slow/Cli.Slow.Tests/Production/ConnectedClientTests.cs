@@ -19,7 +19,7 @@ public sealed class ConnectedClientTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_revocation_waits_for_a_late_deployment_and_a_silent_or_older_member_is_unknown()
+    public async Task A_revocation_waits_for_a_late_deployment_and_a_silent_member_is_unknown()
     {
         await StartAsync();
         File.Copy(_production.Directory.Combine(Orders), _production.Directory.Combine("deployed.pem"));
@@ -41,12 +41,6 @@ public sealed class ConnectedClientTests : IAsyncDisposable
         Assert.Equal(" false", (await SessionsAsync("--context", "ensemble/context.json", "--server", _production.ConnectionString.Split(',')[0]))[0]);
         _production.Members[1].Kill();
         Assert.Equal(" false", (await SessionsAsync())[0]);
-        _production.Tool = RepositoryRoot.Combine("artifacts/release/0.3.0/Cli/Coordination.Cli");
-        await _production.RestartMemberAsync(1);
-        _production.Tool = ProductionEnsemble.CurrentTool;
-        ProcessResult mixed = await _production.RunAsync("app", "list");
-        Assert.Matches("billing.*unknown", mixed.Output);
-        Assert.Contains("Coordination 0.4 or later", mixed.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Coordination.Cli.Slow.Tests.Access;
 using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
@@ -33,7 +32,7 @@ public sealed class DeadlockTests : IAsyncDisposable
     [Fact]
     public async Task The_logs_name_the_deadlock_on_Apache_and_the_tool_of_the_latest_release_reads_its_waiters()
     {
-        string released = ReleasedTool.PathOf(ReleasedFiles.Latest);
+        string released = ReleasedBuild.Tool;
         await using ApacheServer apache = await ApacheServer.StartAsync();
         Directory.CreateDirectory(_production.Directory.Combine("orders"));
         await _production.SucceedAsync("create", "-p", "/shop/config", "--server", apache.ConnectionString);

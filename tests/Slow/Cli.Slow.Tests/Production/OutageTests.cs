@@ -6,7 +6,10 @@ using static Coordination.Cli.Slow.Tests.Production.PageText;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-/// <summary>Takes the manual's programs through an outage that is longer than a session, and restarts them meanwhile.</summary>
+/// <summary>
+/// Takes the manual's programs through an outage that is longer than a session, and restarts them meanwhile. Those of the latest release's
+/// manual run on the current SDK too.
+/// </summary>
 [Collection(nameof(Exclusive))]
 public sealed class OutageTests
 {
@@ -14,17 +17,19 @@ public sealed class OutageTests
     private static readonly TimeSpan ProbeTimeout = new CoordinationOptions().ConnectTimeout * 0.8;
     private static readonly TimeSpan Outage = new CoordinationOptions().SessionTimeout * 1.25;
 
-    [Fact]
-    public async Task The_production_guides_applications_serve_and_restart_without_their_server()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_production_guides_applications_serve_and_restart_without_their_server(bool isReleased)
     {
         await using var production = new ProductionEnsemble();
         await production.FollowAsync("Start with one server");
         await production.FollowAsync("Add the applications");
         await production.FollowAsync("Deploy them");
-        string code = Block("production.md", "csharp", WebProgram);
-        await using var orders = new PageApplication(production.Directory.Combine("orders"), VariablesOf("orders"));
-        await using var billing = new PageApplication(production.Directory.Combine("billing"), VariablesOf("billing"));
-        await orders.BuildAsync(WithStartupWork(code));
+        string code = Block("production.md", "csharp", WebProgram, isReleased);
+        await using var orders = new PageApplication(production.Directory.Combine("orders"), VariablesOf("orders", isReleased: isReleased));
+        await using var billing = new PageApplication(production.Directory.Combine("billing"), VariablesOf("billing", isReleased: isReleased));
+        await orders.BuildAsync(WithStartupWork(code, isReleased));
         await billing.BuildAsync(code.Replace("\"orders\"", "\"billing\"", StringComparison.Ordinal));
         ProductionApplication[] running = await Task.WhenAll(orders.StartAsync(), billing.StartAsync());
         await running[0].WaitForAsync("/health", "Healthy");
@@ -50,13 +55,15 @@ public sealed class OutageTests
         await restarted[0].WaitForAsync("/vat", "23");
     }
 
-    [Fact]
-    public async Task The_Aspire_pages_project_serves_and_restarts_without_its_server()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_Aspire_pages_project_serves_and_restarts_without_its_server(bool isReleased)
     {
         using var directory = new TempDirectory("aspire-page-");
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: Cancellation);
         await using var stock = new PageApplication(directory.Path, new(StringComparer.Ordinal) { ["ConnectionStrings__zk"] = server.ConnectionString });
-        await stock.BuildAsync(Block("integrations/aspire.md", "csharp", WebProgram));
+        await stock.BuildAsync(Block("integrations/aspire.md", "csharp", WebProgram, isReleased));
         ProductionApplication running = await stock.StartAsync();
         await running.WaitForAsync("/health", "Healthy");
 
@@ -110,8 +117,8 @@ public sealed class OutageTests
     }
 
     /// <summary>Adds the lock page's example of work that runs once, with a file as its database.</summary>
-    private static string WithStartupWork(string program) => BeforeRun(program, $"""
-        {Block("recipes/locks.md", "csharp", "import-catalog")}
+    private static string WithStartupWork(string program, bool isReleased) => BeforeRun(program, $"""
+        {Block("recipes/locks.md", "csharp", "import-catalog", isReleased)}
         static Task<bool> IsCatalogImportedAsync(CancellationToken ct) => Task.FromResult(File.Exists("catalog"));
         static Task ImportCatalogAsync(CancellationToken ct) => File.AppendAllTextAsync("catalog", "imported", ct);
         """);

@@ -18,10 +18,9 @@ public sealed class PartitionedServiceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Tenants_run_once_and_evenly_through_a_deployment_from_0_7_0_added_tenants_a_failover_and_a_kill(bool hasFixedList)
+    public async Task Tenants_run_once_and_evenly_through_a_deployment_from_the_latest_release_added_tenants_a_failover_and_a_kill(bool hasFixedList)
     {
-        string released = RepositoryRoot.Combine("artifacts/release/0.7.0/ProductionApp/Coordination.ProductionApp");
-        Assert.True(File.Exists(released), "Run eng/build-release.sh 0.7.0 ProductionApp.");
+        string released = ReleasedBuild.Application;
         await using NamedHosts hosts = await NamedHosts.CreateAsync();
         await StartMembersAsync(hosts);
         var instances = new TenantInstances(hosts, hasFixedList);
@@ -34,7 +33,7 @@ public sealed class PartitionedServiceTests
             await ReplaceAsync(instances, old);
         await instances.WaitUntilEvenAsync();
 
-        // The shares can be even for a moment while the group leaves hashing. After another replacement, no such move is pending.
+        // The shares can be even for a moment while a move is pending. After another replacement, none is.
         await ReplaceAsync(instances, instances.Live[0]);
         await instances.WaitUntilEvenAsync();
         await instances.SetTenantsAsync(Tenants + 12);
@@ -64,10 +63,9 @@ public sealed class PartitionedServiceTests
     }
 
     [Fact]
-    public async Task A_failing_instance_beside_0_8_0_gives_up_its_tenants_and_a_deployment_and_its_rollback_end_even()
+    public async Task A_failing_instance_beside_the_latest_release_gives_up_its_tenants_and_a_deployment_and_its_rollback_end_even()
     {
-        string released = RepositoryRoot.Combine("artifacts/release/0.8.0/ProductionApp/Coordination.ProductionApp");
-        Assert.True(File.Exists(released), "Run eng/build-release.sh 0.8.0 ProductionApp.");
+        string released = ReleasedBuild.Application;
         await using NamedHosts hosts = await NamedHosts.CreateAsync();
         await StartMembersAsync(hosts);
         var instances = new TenantInstances(hosts, hasFixedList: false);

@@ -32,7 +32,11 @@ public sealed class ProductionTests : IAsyncDisposable
         zk.stop()
         """;
 
-    private readonly ProductionEnsemble _production = new();
+    private readonly HashSet<int> _withoutInheritance = [];
+    private readonly ProductionEnsemble _production;
+
+    public ProductionTests() =>
+        _production = new() { MemberArguments = id => _withoutInheritance.Contains(id) ? ["-Dcoordination.inheritAcls=false"] : [] };
 
     public ValueTask DisposeAsync() => _production.DisposeAsync();
 
@@ -98,10 +102,10 @@ public sealed class ProductionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_ensemble_from_release_0_2_0_adopts_applications_while_its_application_keeps_its_session()
+    public async Task An_ensemble_without_inherited_ACLs_adopts_applications_while_its_application_keeps_its_session()
     {
-        string released = _production.Tool = RepositoryRoot.Combine("artifacts/release/0.2.0/Cli/Coordination.Cli");
-        Assert.True(File.Exists(released), "Run eng/build-release.sh 0.2.0 Cli.");
+        _withoutInheritance.UnionWith([1, 2, 3]);
+        _production.Tool = ReleasedBuild.Tool;
         await _production.FollowAsync("Start the ensemble");
         await _production.SucceedAsync("config", "set", "Prices:Vat", "7");
         await _production.SucceedAsync("create", "-p", "/data-protection/keys");
@@ -116,8 +120,7 @@ public sealed class ProductionTests : IAsyncDisposable
         {
             ProcessResult early = await _production.RunAsync("app", "add", "orders", "--yes");
             Assert.True(early.ExitCode != 0 && early.Error.Contains("inheritAcls", StringComparison.Ordinal), early.Everything);
-            string file = _production.Directory.Combine($"ensemble/member-{member}/zoo.cfg");
-            await File.AppendAllTextAsync(file, "coordination.inheritAcls=true\n", Cancellation);
+            _withoutInheritance.Remove(member);
             await _production.RestartMemberAsync(member);
         }
 
@@ -133,9 +136,8 @@ public sealed class ProductionTests : IAsyncDisposable
         await AssertDeniedAsync("get /config/Prices/Vat --tls-cert ensemble/apps/orders/orders.pem");
         await AssertDeniedAsync("get /apps/orders/config/Prices/Vat --tls-cert ensemble/app/app.pem");
 
-        _production.Tool = released;
+        _withoutInheritance.Add(1);
         await _production.RestartMemberAsync(1);
-        _production.Tool = ProductionEnsemble.CurrentTool;
         ProcessResult rolledBack = await _production.RunAsync("doctor", "--strict");
         Assert.Equal(ExitCodes.CheckFailed, rolledBack.ExitCode);
         Assert.Contains("/apps/orders/config", rolledBack.Output, StringComparison.Ordinal);

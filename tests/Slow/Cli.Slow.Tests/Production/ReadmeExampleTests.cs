@@ -7,12 +7,13 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Production;
 
 /// <summary>Runs the README's examples, unchanged, as the application <c>orders</c> of the production guide.</summary>
-[Collection(nameof(Exclusive))]
-public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<ReadmePrograms>, IAsyncLifetime
+public abstract class ReadmeExampleTests(ReadmePrograms programs) : IAsyncLifetime
 {
     private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true, MemberArguments = static _ => ["-DminSessionTimeout=500"] };
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
     private readonly List<RunningProcess> _instances = [];
+
+    private ReadmePrograms Programs => programs;
 
     public async ValueTask InitializeAsync()
     {
@@ -27,12 +28,13 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
             await instance.DisposeAsync();
         _http.Dispose();
         await _production.DisposeAsync();
+        GC.SuppressFinalize(this);
     }
 
     [Theory]
     [InlineData("Lock")]
     [InlineData("Endpoint")]
-    public async Task An_order_is_paid_only_while_its_lock_is_free(string example) => await AssertLocksAsync(await StartAsync(programs.PathOf(example)));
+    public async Task An_order_is_paid_only_while_its_lock_is_free(string example) => await AssertLocksAsync(await StartAsync(Programs.PathOf(example)));
 
     [Theory]
     [InlineData("Production")]
@@ -41,7 +43,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     {
         // The session is shorter than the example's one second of work, so the outage costs the lock.
         Uri address = await StartAsync(
-            programs.PathOf("Lock"), environment, "--Coordination:SessionTimeout=00:00:00.7", "--Logging:LogLevel:Coordination.Recipes=Debug");
+            Programs.PathOf("Lock"), environment, "--Coordination:SessionTimeout=00:00:00.7", "--Logging:LogLevel:Coordination.Recipes=Debug");
         await WaitUntilPaidAsync();
 
         Task<string> during = PayAsync(address, 8, HttpStatusCode.ServiceUnavailable);
@@ -72,24 +74,9 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_native_endpoint_reports_a_busy_lock_and_an_outage()
-    {
-        Uri address = await StartAsync(await programs.PublishNativeAsync("Endpoint"));
-        await AssertLocksAsync(address);
-
-        foreach (RunningProcess member in _production.Members.Values)
-        {
-            member.Kill();
-            await member.WaitForExitAsync(Cancellation);
-        }
-
-        Assert.Contains("Locks are unavailable.", await PayAsync(address, 9, HttpStatusCode.ServiceUnavailable), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task The_subscriber_receives_a_changed_value()
     {
-        await StartAsync(programs.PathOf("Configuration"));
+        await StartAsync(Programs.PathOf("Configuration"));
         await _instances[0].WaitForTextAsync("VAT is 19%.", Hang.Limit, Cancellation);
 
         await _production.SucceedAsync("config", "set", "Prices:Vat", "21", "--app", "orders");
@@ -101,9 +88,9 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     public async Task The_second_instance_leads_after_the_first_stops()
     {
         const string Elected = "Became the leader";
-        await StartAsync(programs.PathOf("Election"));
+        await StartAsync(Programs.PathOf("Election"));
         await _instances[0].WaitForTextAsync(Elected, Hang.Limit, Cancellation);
-        await StartAsync(programs.PathOf("Election"));
+        await StartAsync(Programs.PathOf("Election"));
         await WaitForChildrenAsync("leaders/scheduler", 2);
         Assert.DoesNotContain(Elected, _instances[1].Output, StringComparison.Ordinal);
 
@@ -115,8 +102,8 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     [Fact]
     public async Task The_second_instance_has_every_tenant_after_the_first_stops()
     {
-        await StartAsync(programs.PathOf("Partitions"));
-        await StartAsync(programs.PathOf("Partitions"));
+        await StartAsync(Programs.PathOf("Partitions"));
+        await StartAsync(Programs.PathOf("Partitions"));
         await WaitForChildrenAsync("workers/tenants/members", 2);
 
         Assert.True(await _instances[0].StopAsync(Hang.Limit));
@@ -129,9 +116,9 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     public async Task Calls_reach_both_instances_and_skip_a_crashed_one()
     {
         // In other environments, an instance does not register a loopback address.
-        Uri first = await StartAsync(programs.PathOf("Discovery"), "Development");
+        Uri first = await StartAsync(Programs.PathOf("Discovery"), "Development");
         await WaitForChildrenAsync("services/stock", 1);
-        Uri second = await StartAsync(programs.PathOf("Discovery"), "Development");
+        Uri second = await StartAsync(Programs.PathOf("Discovery"), "Development");
         await WaitForChildrenAsync("services/stock", 2);
         foreach (Uri instance in (Uri[])[first, second])
             await Eventually.HoldsAsync(async () => await CallAsync() == $"{instance.Port}", () => _instances[0].Output);
@@ -148,7 +135,7 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
     [Fact]
     public async Task The_triggered_job_writes_its_report()
     {
-        await StartAsync(programs.PathOf("Job"));
+        await StartAsync(Programs.PathOf("Job"));
 
         await Eventually.HoldsAsync(
             async () => (await _production.RunAsync("jobs", "trigger", "report", "--app", "orders")).ExitCode == 0, () => _instances[0].Output);
@@ -196,4 +183,26 @@ public sealed class ReadmeExampleTests(ReadmePrograms programs) : IClassFixture<
         string line = await _instances[^1].WaitForLineAsync(static text => text.Contains(Listening, StringComparison.Ordinal), Hang.Limit, Cancellation);
         return new(line.Split(Listening)[1]);
     }
+
+    [Collection(nameof(Exclusive))]
+    public sealed class Current(ReadmePrograms programs) : ReadmeExampleTests(programs), IClassFixture<ReadmePrograms>
+    {
+        [Fact]
+        public async Task A_native_endpoint_reports_a_busy_lock_and_an_outage()
+        {
+            Uri address = await StartAsync(await Programs.PublishNativeAsync("Endpoint"));
+            await AssertLocksAsync(address);
+
+            foreach (RunningProcess member in _production.Members.Values)
+            {
+                member.Kill();
+                await member.WaitForExitAsync(Cancellation);
+            }
+
+            Assert.Contains("Locks are unavailable.", await PayAsync(address, 9, HttpStatusCode.ServiceUnavailable), StringComparison.Ordinal);
+        }
+    }
+
+    [Collection(nameof(Exclusive))]
+    public sealed class Released(ReadmePrograms.Released programs) : ReadmeExampleTests(programs), IClassFixture<ReadmePrograms.Released>;
 }

@@ -3,7 +3,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Production;
 
 /// <summary>The README's examples, as web projects outside the checkout that use freshly packed packages.</summary>
-public sealed class ReadmePrograms : IAsyncLifetime
+public class ReadmePrograms : IAsyncLifetime
 {
     private const string Usings = "using Coordination.Recipes;\nusing System.Reactive.Linq;\n";
 
@@ -17,12 +17,15 @@ public sealed class ReadmePrograms : IAsyncLifetime
 
     private readonly TempDirectory _directory = new("readme-");
 
+    /// <summary>The folder of the README that has the examples.</summary>
+    protected virtual string Root => RepositoryRoot.Combine();
+
     public async ValueTask InitializeAsync()
     {
         await PackAsync();
         string readme = await File.ReadAllTextAsync(RepositoryRoot.Combine("README.md"), Cancellation);
         string version = readme.Split("dotnet add package Coordination.AspNetCore --version ")[1].Split(' ', '\n')[0];
-        string[] programs = Blocks(readme, "csharp");
+        string[] programs = Blocks(await File.ReadAllTextAsync(Path.Combine(Root, "README.md"), Cancellation), "csharp");
         Assert.Equal(Names.Length, programs.Length);
 
         await WriteAsync("nuget.config", Blocks(readme, "xml").Single().Replace("/path/to/feed", _directory.Combine("feed"), StringComparison.Ordinal));
@@ -50,6 +53,7 @@ public sealed class ReadmePrograms : IAsyncLifetime
     public ValueTask DisposeAsync()
     {
         _directory.Dispose();
+        GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
     }
 
@@ -92,4 +96,10 @@ public sealed class ReadmePrograms : IAsyncLifetime
     // A reused build node would keep the output pipe open.
     private Task<string> DotnetAsync(params string[] arguments) => ProcessRunner.CheckAsync(
         "dotnet", [.. arguments, "-nodeReuse:false"], new() { WorkingDirectory = _directory.Path, Timeout = Hang.Limit * 3 }, Cancellation);
+
+    /// <summary>The examples of the latest release, on the current packages.</summary>
+    public sealed class Released : ReadmePrograms
+    {
+        protected override string Root => ReleasedBuild.Source;
+    }
 }

@@ -193,23 +193,19 @@ public sealed class ChartMembersTests : IAsyncDisposable
     [Fact]
     public async Task A_rolling_upgrade_from_the_last_release_persists_the_voter_list_and_can_be_rolled_back()
     {
-        IReadOnlyList<string> released = ServerProgram.ReleasedCommand("0.1.1");
         await _pods.RenderAsync();
-        string current = _pods.Configuration;
-
-        // Release 0.1.1 ignores unknown keys, so it can run with the current configuration after this one change.
-        string old = current.Replace("db.autocreate=false", "db.autocreate=true", StringComparison.Ordinal);
-        (_pods.Image, _pods.Configuration) = (released, old);
+        string configuration = _pods.Configuration;
+        _pods.Image = ServerProgram.ReleasedCommand;
         await _pods.StartAndWaitAsync(1, 2, 3);
         await _pods.Tool.SucceedAsync("create", "/kept", "value", _pods.Server(1));
 
-        (_pods.Image, _pods.Configuration) = (ServerProgram.Command, current);
+        _pods.Image = ServerProgram.Command;
         await _pods.RollAsync(3, 2, 1);
         await _pods.RenderAsync("replicas=5");
         await _pods.RollAsync(1);
         await AssertServesAsync(1, voters: 3);
 
-        (_pods.Image, _pods.Configuration) = (released, old);
+        (_pods.Image, _pods.Configuration) = (ServerProgram.ReleasedCommand, configuration);
         await _pods.RollAsync(3, 2, 1);
         await AssertServesAsync(1, voters: 3);
     }

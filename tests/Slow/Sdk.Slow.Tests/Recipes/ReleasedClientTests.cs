@@ -5,7 +5,8 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-public abstract class ReleasedClientTests(string release)
+[Trait("Category", "Gate")]
+public sealed class ReleasedClientTests
 {
     private static readonly string[] Names = ["orders", "orders/7", "file/block-0000000000", "a/../b", "a//b/", "100%", "tab\t\U0001F600"];
 
@@ -19,8 +20,8 @@ public abstract class ReleasedClientTests(string release)
     public async Task Previous_and_current_client_versions_exclude_each_other_on_every_lock_type(ContenderNaming naming, bool releasedHolds)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var holder = new VersionedLocks(releasedHolds ? release : null, server.ConnectionString, naming);
-        await using var other = new VersionedLocks(releasedHolds ? null : release, server.ConnectionString, naming);
+        await using var holder = new VersionedLocks(releasedHolds, server.ConnectionString, naming);
+        await using var other = new VersionedLocks(!releasedHolds, server.ConnectionString, naming);
 
         await Task.WhenAll(Conflicts.Index().SelectMany(conflict => Names.Index().Select(async name =>
         {
@@ -35,8 +36,8 @@ public abstract class ReleasedClientTests(string release)
     public async Task A_lock_is_unaffected_by_a_lock_that_the_previous_client_version_holds_on_a_child_path()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-        await using var released = new VersionedLocks(release, server.ConnectionString, ContenderNaming.Curator);
-        await using var current = new VersionedLocks(release: null, server.ConnectionString, ContenderNaming.Curator);
+        await using var released = new VersionedLocks(isReleased: true, server.ConnectionString, ContenderNaming.Curator);
+        await using var current = new VersionedLocks(isReleased: false, server.ConnectionString, ContenderNaming.Curator);
         IAsyncDisposable? file = await released.TryAcquireAsync("Lock", "file");
         Assert.NotNull(file);
         Assert.NotNull(await released.TryAcquireAsync("Lock", "file/block-0000000001"));
@@ -49,59 +50,32 @@ public abstract class ReleasedClientTests(string release)
         Assert.Null(await released.TryAcquireAsync("Lock", "file"));
     }
 
-    /// <summary>Adds the tests for release 0.6.0 and later.</summary>
-    public abstract class RecentRelease(string version) : ReleasedClientTests(version)
+    [Theory]
+    [MemberData(nameof(Pairs))]
+    public async Task The_previous_version_reads_the_rest_of_a_record_that_names_its_work(ContenderNaming naming, bool isTraced)
     {
-        private readonly string _version = version;
-
-        [Theory]
-        [MemberData(nameof(Pairs))]
-        public async Task The_previous_version_reads_the_rest_of_a_record_that_names_its_work(ContenderNaming naming, bool isTraced)
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync();
+        await using var current = new VersionedLocks(isReleased: false, server.ConnectionString, naming);
+        await using var released = new VersionedLocks(isReleased: true, server.ConnectionString, naming);
+        using Activity request = new Activity("request").Start();
+        using var listener = new ActivityListener
         {
-            await using EmbeddedServer server = await EmbeddedServer.StartAsync();
-            await using var current = new VersionedLocks(release: null, server.ConnectionString, naming);
-            await using var released = new VersionedLocks(_version, server.ConnectionString, naming);
-            using Activity request = new Activity("request").Start();
-            using var listener = new ActivityListener
-            {
-                ShouldListenTo = source => isTraced && source.Name == CoordinationDiagnostics.ActivitySourceName,
-                Sample = (ref ActivityCreationOptions<ActivityContext> span) =>
-                    span.Parent.TraceId == request.TraceId ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
-            };
-            ActivitySource.AddActivityListener(listener);
-            using LockScope scope = LockScope.Enter(holder: null);
-            scope.Work = new(LockWorkKind.Request, "POST /shows/{id} _c_x");
-            await using IAsyncDisposable? held = await current.TryAcquireAsync("Lock", "shows/7");
+            ShouldListenTo = source => isTraced && source.Name == CoordinationDiagnostics.ActivitySourceName,
+            Sample = (ref ActivityCreationOptions<ActivityContext> span) =>
+                span.Parent.TraceId == request.TraceId ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+        };
+        ActivitySource.AddActivityListener(listener);
+        using LockScope scope = LockScope.Enter(holder: null);
+        scope.Work = new(LockWorkKind.Request, "POST /shows/{id} _c_x");
+        await using IAsyncDisposable? held = await current.TryAcquireAsync("Lock", "shows/7");
 
-            var expected = (LockContender)await current.FindHolderAsync("shows/7");
-            object holder = await released.FindHolderAsync("shows/7");
+        var expected = (LockContender)await current.FindHolderAsync("shows/7");
+        object holder = await released.FindHolderAsync("shows/7");
 
-            Assert.Equal((RecipeContext.DefaultIdentity, isTraced), (expected.Identity, expected.TraceParent is not null));
-            Assert.NotNull(expected.Work);
-            Assert.Equal(
-                [expected.Identity, expected.Application, expected.TraceParent],
-                ((string[])["Identity", "Application", "TraceParent"]).Select(name => (string?)holder.GetType().GetProperty(name)!.GetValue(holder)));
-        }
+        Assert.Equal((RecipeContext.DefaultIdentity, isTraced), (expected.Identity, expected.TraceParent is not null));
+        Assert.NotNull(expected.Work);
+        Assert.Equal(
+            [expected.Identity, expected.Application, expected.TraceParent],
+            ((string[])["Identity", "Application", "TraceParent"]).Select(name => (string?)holder.GetType().GetProperty(name)!.GetValue(holder)));
     }
-
-    public sealed class FirstRelease() : ReleasedClientTests("0.1.0");
-
-    public sealed class SecondRelease() : ReleasedClientTests("0.1.1");
-
-    public sealed class ThirdRelease() : ReleasedClientTests("0.2.0");
-
-    public sealed class FourthRelease() : ReleasedClientTests("0.3.0");
-
-    public sealed class FifthRelease() : ReleasedClientTests("0.4.0");
-
-    public sealed class SixthRelease() : ReleasedClientTests("0.5.0");
-
-    public sealed class SeventhRelease() : RecentRelease("0.6.0");
-
-    public sealed class EighthRelease() : RecentRelease("0.7.0");
-
-    public sealed class NinthRelease() : RecentRelease("0.8.0");
-
-    [Trait("Category", "Gate")]
-    public sealed class LatestRelease() : RecentRelease(ReleasedFiles.Latest);
 }

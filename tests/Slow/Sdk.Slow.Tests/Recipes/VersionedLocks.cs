@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.Loader;
 using Coordination.Testing;
@@ -6,20 +5,19 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Acquires locks with either the current SDK or the SDK of a release, which eng/build-release.sh builds.</summary>
+/// <summary>Acquires locks with either the current SDK or that of the latest release, which eng/build-release.sh builds.</summary>
 internal sealed class VersionedLocks : IAsyncDisposable
 {
-    private static readonly ConcurrentDictionary<string, ReleaseContext> Releases = new(StringComparer.Ordinal);
+    private static readonly ReleasedAssemblies Released = new("Recipes");
 
     private readonly Assembly _recipes;
     private readonly ServiceProvider _services;
 
-    /// <param name="release">The released version, or null for the current SDK.</param>
-    public VersionedLocks(string? release, string connectionString, ContenderNaming naming)
+    public VersionedLocks(bool isReleased, string connectionString, ContenderNaming naming)
     {
-        AssemblyLoadContext context = release is null ? AssemblyLoadContext.Default : Releases.GetOrAdd(release, static version => new(version));
+        AssemblyLoadContext context = isReleased ? Released.Context : AssemblyLoadContext.Default;
         _recipes = context.LoadFromAssemblyName(new("Coordination.Recipes"));
-        Assert.Equal(release is not null, _recipes != typeof(IDistributedLock).Assembly);
+        Assert.Equal(isReleased, _recipes != typeof(IDistributedLock).Assembly);
         var services = new ServiceCollection();
         object builder = context.LoadFromAssemblyName(new("Coordination.Client"))
             .GetType(typeof(CoordinationServiceCollectionExtensions).FullName!)!
@@ -64,18 +62,4 @@ internal sealed class VersionedLocks : IAsyncDisposable
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     private Type Own(Type current) => _recipes.GetType(current.FullName!, throwOnError: true)!;
-
-    private sealed class ReleaseContext(string version) : AssemblyLoadContext
-    {
-        private string Folder => RepositoryRoot.Combine("artifacts", "release", version, "Recipes");
-
-        protected override Assembly? Load(AssemblyName assemblyName)
-        {
-            if (!assemblyName.Name!.StartsWith("Coordination.", StringComparison.Ordinal))
-                return null;
-
-            Assert.True(Directory.Exists(Folder), $"{Folder} does not exist. Run eng/build-release.sh {version}.");
-            return LoadFromAssemblyPath(Path.Combine(Folder, $"{assemblyName.Name}.dll"));
-        }
-    }
 }

@@ -12,13 +12,10 @@ public sealed class FirewallFailoverTests
     [Theory]
     [InlineData(MemberKind.Current, 1)]
     [InlineData(MemberKind.Current, 1, true)]
-    [InlineData(MemberKind.ThirdRelease, 1, true)]
-    [InlineData(MemberKind.ThirdRelease, 2, true)]
     [InlineData(MemberKind.LatestRelease, 1, true)]
+    [InlineData(MemberKind.LatestRelease, 2, true)]
     [InlineData(MemberKind.Apache, 1)]
     [InlineData(MemberKind.Apache, 2)]
-    [InlineData(MemberKind.ThirdRelease, 1)]
-    [InlineData(MemberKind.ThirdRelease, 2)]
     public async Task Leader_is_replaced_although_the_connection_between_its_followers_is_forgotten(MemberKind kind, int id, bool usesTls = false)
     {
         MemberKind[] kinds = [MemberKind.Current, MemberKind.Current, MemberKind.Current];

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>
-/// The ensemble identity, stored in <c>/zookeeper</c>, tells one ensemble's data from another's. A leader of an older version lets a client
+/// The ensemble identity, stored in <c>/zookeeper</c>, tells one ensemble's data from another's. An Apache leader lets a client
 /// overwrite it. The next leader of the current version must recover the identity and protect it.
 /// </summary>
 public sealed class ErasedIdentityTests
@@ -16,10 +16,9 @@ public sealed class ErasedIdentityTests
     /// One member is down while the identity is erased. If the leader created a new identity, that member could not rejoin.
     /// </summary>
     [Theory]
-    [InlineData(MemberKind.Released, false)]
-    [InlineData(MemberKind.Released, true)]
-    [InlineData(MemberKind.Apache, false)]
-    public async Task An_overwritten_ensemble_identity_is_recovered_and_then_write_protected(MemberKind older, bool isOnlyInOldFiles)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_overwritten_ensemble_identity_is_recovered_and_then_write_protected(bool isOnlyInOldFiles)
     {
         await using IsolationRun run = new(new()
         {
@@ -30,14 +29,14 @@ public sealed class ErasedIdentityTests
         string identity = await run.IdentityAsync(run.All);
         await IsolationRun.StopAsync(run[3], run[2], run[1]);
 
-        run[1].Kind = run[2].Kind = older;
+        run[1].Kind = run[2].Kind = MemberKind.Apache;
         await run.ServeAsync(run[1], run[2]);
         Assert.Equal(ErrorCode.Ok, await EraseAsync(run[1]));
         for (int i = 0; i < (isOnlyInOldFiles ? 6 : 1); i++)
             await run.WriteAsync(run[1], $"b{i}-", 50);
         await IsolationRun.StopAsync(run[2], run[1]);
 
-        // Release 0.1.1 also removes the identity from the commitRecord file. Deleting that file simulates this.
+        // Without the commitRecord file, only old snapshots and logs have the identity.
         foreach (MemberProcess member in (MemberProcess[])[run[1], run[2]])
         {
             if (isOnlyInOldFiles)
@@ -52,7 +51,7 @@ public sealed class ErasedIdentityTests
         Assert.Equal(identity, await run.IdentityAsync(run.All));
 
         await IsolationRun.StopAsync(run[3]);
-        run[3].Kind = older;
+        run[3].Kind = MemberKind.Apache;
         await run.ServeAllAsync();
         await run.HaveAllWritesAsync(run.All);
     }
@@ -60,7 +59,7 @@ public sealed class ErasedIdentityTests
     [Fact]
     public async Task An_upgrade_keeps_user_data_in_the_zookeeper_znode_if_the_ensemble_never_had_an_identity()
     {
-        await using IsolationRun run = new(new() { Kinds = [MemberKind.Released, MemberKind.Released, MemberKind.Released] });
+        await using IsolationRun run = new(new() { Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Apache] });
         await run.ServeAsync(run[1], run[2]);
         Assert.Equal(ErrorCode.Ok, await EraseAsync(run[1]));
         await IsolationRun.StopAsync(run[2], run[1]);

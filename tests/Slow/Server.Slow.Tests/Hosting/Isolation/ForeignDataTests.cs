@@ -10,7 +10,7 @@ public sealed class ForeignDataTests
 
     [Theory]
     [InlineData(MemberKind.Current)]
-    [InlineData(MemberKind.Released)]
+    [InlineData(MemberKind.Apache)]
     public async Task A_member_with_another_ensembles_data_cannot_join_even_if_its_epoch_is_higher(MemberKind writer)
     {
         await using IsolationRun earlier = new(new() { Kinds = [writer, writer, writer] });

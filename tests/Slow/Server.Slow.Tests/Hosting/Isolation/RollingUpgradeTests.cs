@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>An ensemble of an earlier release is upgraded one member at a time while clients write.</summary>
+/// <summary>An ensemble of the latest release is upgraded one member at a time while clients write.</summary>
 public sealed class RollingUpgradeTests
 {
     [Theory]
@@ -10,10 +10,4 @@ public sealed class RollingUpgradeTests
     [InlineData(true)]
     public Task A_rolling_upgrade_under_load_loses_no_write_and_no_session(bool leaderFirst) =>
         RollingChange.VerifyAsync(leaderFirst, MemberKind.LatestRelease, MemberKind.Current);
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task A_rolling_upgrade_from_the_first_release_loses_no_write_and_no_session(bool leaderFirst) =>
-        RollingChange.VerifyAsync(leaderFirst, MemberKind.Released, MemberKind.Current);
 }

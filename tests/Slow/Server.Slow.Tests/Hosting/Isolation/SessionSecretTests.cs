@@ -32,7 +32,7 @@ public sealed class SessionSecretTests
 
     [Theory]
     [InlineData(MemberKind.Apache)]
-    [InlineData(MemberKind.Released)]
+    [InlineData(MemberKind.LatestRelease)]
     public async Task Adding_a_session_secret_keeps_existing_sessions_and_protects_new_ones(MemberKind kind)
     {
         await using IsolationRun run = new(new() { Kinds = [kind, kind, kind] });
