@@ -5,14 +5,16 @@ namespace Coordination.Architecture.Tests;
 /// <summary>Finds the names that a checkout offers to users. It reads only text, so it works for a release as for the current code.</summary>
 internal static partial class ProductNames
 {
-    public static HashSet<string> In(string root)
+    /// <param name="root">The checkout.</param>
+    /// <param name="listsMembersOf">Selects the types whose members count. Extension methods always do.</param>
+    public static HashSet<string> In(string root, Predicate<string> listsMembersOf)
     {
         IEnumerable<string> Texts(string folder, string pattern) =>
             Repository.FilesIn(root, pattern, folder).Select(file => File.ReadAllText(Path.Combine(root, file)));
 
         return
         [
-            .. Texts("tests/Architecture.Tests/PublicApi", "*.txt").SelectMany(InApi),
+            .. Texts("tests/Architecture.Tests/PublicApi", "*.txt").SelectMany(listing => InApi(listing, listsMembersOf)),
             .. Texts("src", "*.cs").SelectMany(InSource),
             .. Texts("docs/reference", "log-events.md").SelectMany(static page => Find(LogEvent, page)),
             .. Texts("deploy/helm/coordination", "values.yaml").SelectMany(static values => Find(ChartValue, values)),
@@ -20,7 +22,7 @@ internal static partial class ProductNames
     }
 
     /// <summary>Returns the types of a listing, and each member both alone and after its type, as in <c>ZnodePath.Root</c>.</summary>
-    public static IEnumerable<string> InApi(string listing)
+    public static IEnumerable<string> InApi(string listing, Predicate<string> listsMembersOf)
     {
         string type = "";
         foreach (string line in listing.Split('\n', StringSplitOptions.RemoveEmptyEntries))
@@ -29,7 +31,7 @@ internal static partial class ProductNames
             {
                 yield return type = line.Split([" : ", "<", "("], StringSplitOptions.None)[0].Split('.')[^1];
             }
-            else if (Find(Member, line).FirstOrDefault() is { } member)
+            else if ((listsMembersOf(type) || line.Contains("(this ", StringComparison.Ordinal)) && Find(Member, line).FirstOrDefault() is { } member)
             {
                 yield return member;
                 yield return $"{type}.{member}";

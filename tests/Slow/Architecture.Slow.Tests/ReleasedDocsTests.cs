@@ -26,11 +26,14 @@ public sealed class ReleasedDocsTests
     public void Every_documented_name_still_exists_or_has_an_upgrade_step()
     {
         ShownNames docs = new(string.Join('\n', UserDocs.Select(Text)));
-        HashSet<string> released = ProductNames.In(_root);
+        HashSet<string> current = ProductNames.In(Repository.Root, static _ => true);
+
+        // If a removed type is not in the docs, a name such as Length there means the member of another type.
+        HashSet<string> released = ProductNames.In(_root, type => current.Contains(type) || docs.Contains(type));
 
         Assert.Superset(new HashSet<string>(StringComparer.Ordinal) { "AcquireAsync", "--wait", "3016", "replicas" }, released);
         Rule.HasNoViolations(
-            from name in released.Except(ProductNames.In(Repository.Root), StringComparer.Ordinal)
+            from name in released.Except(current, StringComparer.Ordinal)
             where docs.Contains(name)
             select _steps.Check(char.IsUpper(name[0]) ? name.Split('.')[^1] : name, $"{name} is removed."));
     }

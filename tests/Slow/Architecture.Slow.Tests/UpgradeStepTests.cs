@@ -53,11 +53,15 @@ public sealed class UpgradeStepTests
 
             enum Shop.Size
                 Small = 1
+
+            static class Shop.Plumbing
+                public static int Length { get; }
+                public static void AddShop(this IServiceCollection services)
             """;
 
         Assert.Equal(
-            ["Box", "Take", "Box.Take", "Items", "Box.Items", "Empty", "Box.Empty", "Size", "Small", "Size.Small"],
-            ProductNames.InApi(Listing.ReplaceLineEndings("\n")));
+            ["Box", "Take", "Box.Take", "Items", "Box.Items", "Empty", "Box.Empty", "Size", "Small", "Size.Small", "Plumbing", "AddShop", "Plumbing.AddShop"],
+            ProductNames.InApi(Listing.ReplaceLineEndings("\n"), static type => type != "Plumbing"));
         Assert.Equal(["--wait", "coordination.commits"], ProductNames.InSource("""Add("--wait", "Pass --force.", "coordination.commits", "a");"""));
     }
 
