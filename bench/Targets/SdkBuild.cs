@@ -23,11 +23,11 @@ internal sealed class SdkBuild
 
     public static Option<string?> BesideOption()
     {
-        var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.5.0." };
+        var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.10.0." };
         option.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), "Coordination.Caching.dll")))
-                result.AddError($"Release {release} is not built. Run eng/build-release.sh {release} Caching first.");
+                result.AddError($"Release {release} is not built. To build the latest one, run eng/build-release.sh Caching.");
         });
         return option;
     }
