@@ -65,7 +65,7 @@ public sealed class BasePathTests : IAsyncLifetime
     {
         WebApplication owner = await _fixture.StartAsync(builder => _fixture.AddClient(builder.Services));
         UriSpec template = UriSpec.Parse("{scheme}://{address}:{port}/status");
-        await _fixture.RegisterAsync(owner, new() { Name = "stock", Id = "one", Address = "127.0.0.1", Port = 1, UriSpec = template });
+        await _fixture.RegisterAsync(owner, new ServiceInstance { Name = "stock", Id = "one", Address = "127.0.0.1", Port = 1, UriSpec = template });
         using HttpClient http = await StartCallerAsync(kind);
 
         Assert.Equal("http://127.0.0.1:1/x", await http.GetStringAsync(new Uri("http://stock/x"), Cancellation));
