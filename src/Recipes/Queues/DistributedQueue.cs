@@ -7,18 +7,21 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Each item is a persistent znode, <c>&lt;path&gt;/queue-&lt;priority, due time or ID&gt;&lt;seq&gt;</c>, whose data is in Curator's
-/// envelope format. Its lock is an ephemeral znode with the same name under the lock path. Simple queues use the prefix <c>qn-</c> and no
-/// envelope.
+/// envelope format. Its lock is an ephemeral znode with the same name under the lock path, and its attempts are in an
+/// <see cref="AttemptRecord"/>. Simple queues use the prefix <c>qn-</c> and no envelope.
 /// </summary>
 internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, QueueOptions options) : IDistributedQueue
 {
     private static readonly CreateOptions Item = new() { Kind = CreateKind.PersistentSequential };
     private static readonly CreateOptions Parent = new() { CreateParents = true };
 
-    private readonly ZnodePath _locks = options.LockPath ?? path.Value + "-locks";
-    private HashSet<string> _ofOtherKind = [];
+    private readonly QueueLayout _layout = new(path, options.LockPath ?? AttemptRecord.DefaultLocksOf(path), options.Kind);
+    private readonly Lock _gate = new();
+    private readonly HashSet<string> _ofOtherKind = [];
 
     public ZnodePath Path { get; } = path;
+
+    public CrashGate CrashGate { get; init; } = CrashGate.OfProcess;
 
     public async ValueTask PutAsync(ReadOnlyMemory<byte> data, QueuePlace place = default, CancellationToken cancellationToken = default)
     {
@@ -41,16 +44,10 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
         }
     }
 
-    public IAsyncEnumerable<IQueueItem> TakeAsync(CancellationToken cancellationToken = default) =>
-        TakeAsync(skipsRefusedItems: false, cancellationToken);
-
-    /// <summary>
-    /// With <paramref name="skipsRefusedItems"/>, an item that the client may not read is retried later instead of throwing.
-    /// </summary>
-    public async IAsyncEnumerable<IQueueItem> TakeAsync(bool skipsRefusedItems, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<IQueueItem> TakeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        using var reader = new QueueReader(context, Path, _locks, options.Kind, skipsRefusedItems) { Listed = ReportOtherKinds };
+        using var reader = new QueueReader(context, QueueBacklog.Join(context, _layout, ReportOtherKinds), CrashGate, QueueProcessor.IsTaking);
         while (true)
         {
             yield return await reader.NextAsync(cancellationToken);
@@ -64,11 +61,17 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
         return (await context.Client.NamesAsync(Path, cancellationToken)).Count(name => QueueItemName.IsItem(options.Kind, name));
     }
 
-    private void ReportOtherKinds(IReadOnlyList<string> names)
+    private void ReportOtherKinds(IReadOnlyList<string> names, bool areAll)
     {
-        HashSet<string> present = new(names.Where(name => QueueItemName.IsOfOtherKind(options.Kind, name)), StringComparer.Ordinal);
-        HashSet<string> reported = Interlocked.Exchange(ref _ofOtherKind, present);
-        foreach (string name in present.Where(name => !reported.Contains(name)))
+        string[] present = [.. names.Where(name => QueueItemName.IsOfOtherKind(options.Kind, name))], unreported;
+        lock (_gate)
+        {
+            if (areAll)
+                _ofOtherKind.IntersectWith(present);
+            unreported = [.. present.Where(_ofOtherKind.Add)];
+        }
+
+        foreach (string name in unreported)
             context.Logger.QueueItemOfOtherKind(Path / name, options.Kind);
     }
 

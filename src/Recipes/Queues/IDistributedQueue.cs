@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 /// <summary>Represents a work queue with at-least-once delivery to competing consumers.</summary>
 /// <remarks>
 /// An item is locked while a consumer processes it and is deleted on completion. If the consumer crashes, another consumer receives the
-/// item. The queue uses Curator's znode layout and is suitable for hundreds of items, not millions.
+/// item. The queue uses Curator's znode layout and is suitable for thousands of items, not millions.
 /// </remarks>
 public interface IDistributedQueue
 {

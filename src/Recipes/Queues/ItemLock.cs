@@ -10,17 +10,18 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class ItemLock : IAsyncDisposable
 {
-    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
-
     private readonly RecipeContext _context;
     private readonly byte[] _mark;
     private readonly SessionInfo _session;
     private readonly IDisposable _sessionHold;
     private readonly Lock _gate = new();
     private Task? _release;
+    private CancellationTokenRegistration _onLoss;
+    private CancellationTokenRegistration _onStop;
 
-    private ItemLock(RecipeContext context, ZnodePath path, byte[] mark, SessionInfo session, IDisposable sessionHold)
+    private ItemLock(RecipeContext context, ZnodePath path, byte[] mark, ItemAttempt attempt, SessionInfo session, IDisposable sessionHold)
     {
+        Attempt = attempt;
         _context = context;
         Path = path;
         _mark = mark;
@@ -31,14 +32,20 @@ internal sealed class ItemLock : IAsyncDisposable
 
     public ZnodePath Path { get; }
 
+    public ItemAttempt Attempt { get; }
+
+    /// <summary>Whether a transaction that deletes the znode may have succeeded. The name may then belong to the next consumer.</summary>
+    public bool MayBeDeleted { get; set; }
+
     public CancellationToken LostToken => Loss.Token;
 
     /// <summary>Cancels <see cref="LostToken"/> and the sources that are linked to it.</summary>
     public LossSignal Loss { get; }
 
-    /// <summary>Tries to acquire the lock. If the call is canceled, a znode that it created is deleted in the background.</summary>
+    /// <summary>Tries to acquire the lock. Otherwise, it returns the attempt, and deletes a znode that it created in the background.</summary>
+    /// <param name="create">Creates the znode with the given data. Returns the session that owns it, or null if it created none.</param>
     /// <returns>The lock, or null if another consumer holds it.</returns>
-    public static async Task<ItemLock?> TryTakeAsync(RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
+    public static async Task<ItemLock?> TryTakeAsync(RecipeContext context, ZnodePath path, ItemAttempt attempt, Func<byte[], Task<long?>> create)
     {
         // Consumers in this process share the session, so only this unique data identifies the znode's creator after a lost reply.
         byte[] mark = Encoding.UTF8.GetBytes($"{RecipeContext.DefaultIdentity} {Guid.NewGuid()}");
@@ -47,10 +54,11 @@ internal sealed class ItemLock : IAsyncDisposable
         bool mayExist = true;
         try
         {
-            long owner = (await context.Client.CreateAsync(path, mark, Ephemeral, cancellationToken)).Stat.EphemeralOwner;
+            long? owner = await create(mark);
+            mayExist = owner is not null;
             SessionInfo session = context.Client.Session;
             if (session.Id == owner)
-                taken = new(context, path, mark, session, sessionHold);
+                taken = new(context, path, mark, attempt, session, sessionHold);
             return taken;
         }
         catch (ZnodeExistsException)
@@ -58,7 +66,7 @@ internal sealed class ItemLock : IAsyncDisposable
             mayExist = false;
             return null;
         }
-        catch (Exception e) when (RetryRules.IsWriteRejection(e))
+        catch (Exception e) when (RetryRules.IsWriteRejection(e) || e is CoordinationException { Code: ErrorCode.QuotaExceeded })
         {
             mayExist = false;
             throw;
@@ -68,10 +76,62 @@ internal sealed class ItemLock : IAsyncDisposable
             if (taken is null)
             {
                 if (mayExist)
-                    _ = RemoveAsync(context, path, mark);
+                    _ = AbandonAsync(context, path, mark, attempt);
+                else
+                    attempt.Return();
                 sessionHold.Dispose();
             }
         }
+    }
+
+    /// <summary>Repeats a step until it succeeds or cannot succeed. Never throws.</summary>
+    /// <returns>A task that also completes when the servers reject writes. The retries then continue in the background.</returns>
+    public static async Task CleanUpAsync(RecipeContext context, ZnodePath path, Func<Task> step, TimeSpan delay = default)
+    {
+        // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
+        using IDisposable sessionHold = context.Client.HoldSession();
+        await Task.Delay(delay, context.Time);
+        using BackgroundLoop loop = context.Loop($"Releasing {path}");
+        while (true)
+        {
+            try
+            {
+                await step();
+                return;
+            }
+            catch (Exception e) when (RetryRules.IsTransient(e))
+            {
+                await Task.Delay(RetryRules.RetryDelay, context.Time);
+            }
+            catch (Exception e) when (RetryRules.IsWriteRejection(e))
+            {
+                if (delay == default)
+                    context.Logger.ReleaseUnconfirmed(path, e);
+                _ = CleanUpAsync(context, path, step, RetryRules.WriteRejectionDelay);
+                return;
+            }
+            catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
+            {
+                // Access is denied, the client is closed or the session is lost. The end of the session deletes a lock.
+                context.Logger.ReleaseUnconfirmed(path, e);
+                return;
+            }
+            catch (Exception e) when (RetryRules.IsUnexpected(e))
+            {
+                await loop.PauseAsync(e, CancellationToken.None);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Hands the lock to the application. The attempt's end is recorded as soon as the lock is lost or the consumer is stopped, because
+    /// neither is a crash, however long the handler takes to notice.
+    /// </summary>
+    public void Deliver(ZnodePath item, CancellationToken stopping)
+    {
+        Loss.InRequest = LostHandleScope.Acquired(item, LostToken);
+        _onStop = stopping.UnsafeRegister(static attempt => _ = Task.Run(((ItemAttempt)attempt!).EndAsync), Attempt);
+        _onLoss = LostToken.UnsafeRegister(static attempt => _ = Task.Run(((ItemAttempt)attempt!).EndAndReturnAsync), Attempt);
     }
 
     /// <summary>Cancels a token source when the session is lost, before the next session sends any request.</summary>
@@ -88,24 +148,37 @@ internal sealed class ItemLock : IAsyncDisposable
     }
 
     /// <summary>Releases the lock. Never throws, and every call returns the same task.</summary>
+    /// <param name="isDeleted">Whether the transaction that completed the item has deleted the znode.</param>
     /// <returns>
     /// A task that completes when the znode is gone, or when the servers reject writes. The delete is then retried in the background.
     /// </returns>
-    public Task ReleaseAsync()
+    public Task ReleaseAsync(bool isDeleted = false)
     {
         lock (_gate)
-            return _release ??= ReleaseOnceAsync();
+            return _release ??= ReleaseOnceAsync(isDeleted);
     }
 
     public ValueTask DisposeAsync() => new(ReleaseAsync());
 
-    private async Task ReleaseOnceAsync()
+    private async Task ReleaseOnceAsync(bool isDeleted)
     {
         Loss.Detach();
+        _onLoss.Unregister();
+        _onStop.Unregister();
         try
         {
+            // End the attempt first. A consumer that finds it running without a lock counts a crash.
+            if (isDeleted)
+                Attempt.Return(isCompleted: true);
+            else
+                await Attempt.EndAndReturnAsync().WaitAsync(_session.Lost).ConfigureAwait(RetryRules.NoThrow);
+            if (isDeleted || _session.Lost.IsCancellationRequested || _context.Client.Session.Id != _session.Id)
+                return;
+
             // Send the delete once, and only in the lock's session. A second delete could remove the next consumer's lock.
-            if (!LostToken.IsCancellationRequested && _context.Client.Session.Id == _session.Id)
+            if (MayBeDeleted)
+                await RemoveAsync(_context, Path, _mark);
+            else
                 await _context.Client.DeleteAsync(Path, expectedVersion: null, options: null, _session.Lost);
         }
         catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e) || RetryRules.IsUnexpected(e))
@@ -126,47 +199,19 @@ internal sealed class ItemLock : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Deletes the lock znode if it still contains this consumer's marker. Used when a create or delete failed or has an unknown outcome.
-    /// If the servers reject writes, the task completes and the retries continue in the background.
-    /// </summary>
-    private static async Task RemoveAsync(RecipeContext context, ZnodePath path, byte[] mark, TimeSpan delay = default)
+    private static async Task AbandonAsync(RecipeContext context, ZnodePath path, byte[] mark, ItemAttempt attempt)
     {
-        // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
         using IDisposable sessionHold = context.Client.HoldSession();
-        await Task.Delay(delay, context.Time);
-        using BackgroundLoop loop = context.Loop($"Deleting {path}");
-        while (true)
-        {
-            try
-            {
-                SessionInfo session = context.Client.Session;
-                await context.Client.SyncAsync(path, CancellationToken.None);
-                if (await context.Client.TryGetAsync(path, CancellationToken.None) is { } znode && znode.Data.Span.SequenceEqual(mark))
-                    await context.Client.DeleteAsync(path, expectedVersion: null, options: null, session.Lost);
-                return;
-            }
-            catch (Exception e) when (RetryRules.IsTransient(e))
-            {
-                await Task.Delay(RetryRules.RetryDelay, context.Time);
-            }
-            catch (Exception e) when (RetryRules.IsWriteRejection(e))
-            {
-                if (delay == default)
-                    context.Logger.ReleaseUnconfirmed(path, e);
-                _ = RemoveAsync(context, path, mark, RetryRules.WriteRejectionDelay);
-                return;
-            }
-            catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)
-            {
-                // Access is denied, the client is closed or the session is lost. The end of the session deletes the znode.
-                context.Logger.ReleaseUnconfirmed(path, e);
-                return;
-            }
-            catch (Exception e) when (RetryRules.IsUnexpected(e))
-            {
-                await loop.PauseAsync(e, CancellationToken.None);
-            }
-        }
+        await attempt.EndAndReturnAsync();
+        await RemoveAsync(context, path, mark);
     }
+
+    /// <summary>Deletes the lock znode if it still contains this consumer's marker, after a write with an unknown outcome.</summary>
+    private static Task RemoveAsync(RecipeContext context, ZnodePath path, byte[] mark) => CleanUpAsync(context, path, async () =>
+    {
+        SessionInfo session = context.Client.Session;
+        await context.Client.SyncAsync(path, CancellationToken.None);
+        if (await context.Client.TryGetAsync(path, CancellationToken.None) is { } znode && znode.Data.Span.SequenceEqual(mark))
+            await context.Client.DeleteAsync(path, expectedVersion: null, options: null, session.Lost);
+    });
 }

@@ -5,15 +5,20 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 internal sealed class QueueItem(
-    RecipeContext context, ItemLock itemLock, Znode znode, IReadOnlyList<ReadOnlyMemory<byte>> elements, RetrySchedule retries) : IQueueItem
+    RecipeContext context, ItemLock itemLock, Znode znode, IReadOnlyList<ReadOnlyMemory<byte>> elements, Func<TimeSpan, TimeSpan> postpone)
+    : IQueueItem
 {
-    /// <summary>The index of the item's deletion in the transaction, after the check of the lock.</summary>
-    private const int DeleteIndex = 1;
+    // The indexes of the transaction's operations. A requeue comes last, after the deletions have made room in the quota.
+    private const int ItemIndex = 0;
+    private const int LockIndex = 1;
+    private const int RecordIndex = 2;
 
     private static readonly CreateOptions Sequential = new() { Kind = CreateKind.PersistentSequential };
 
     private readonly long _takenAt = context.Time.GetTimestamp();
     private OutcomeUnknownException? _unknownOutcome;
+    private bool _leavesRecord;
+    private bool _leavesLock;
 
     public ZnodePath Path => znode.Path;
 
@@ -29,7 +34,14 @@ internal sealed class QueueItem(
     public bool HasEnded { get; private set; }
 
     /// <summary>Makes the stream that delivered the item skip it, and returns for how long. Call it before the item is disposed.</summary>
-    public TimeSpan Postpone() => retries.Postpone(Path.Name, lasted: context.Time.GetElapsedTime(_takenAt));
+    /// <param name="failure">The cause for the item's record, or null if it is not the item's fault.</param>
+    public TimeSpan Postpone(Exception? failure)
+    {
+        itemLock.Attempt.Failure = failure;
+        return postpone(context.Time.GetElapsedTime(_takenAt));
+    }
+
+    public void Measure(string outcome) => context.Metrics.Queues?.Processed(Path.Parent, outcome, context.Time.GetElapsedTime(_takenAt));
 
     public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
         new LinkedSource([itemLock.Loss], cancellationToken);
@@ -56,6 +68,33 @@ internal sealed class QueueItem(
         ? new AccessDeniedException(Path)
         : new CoordinationException(error, $"The server rejected completing or requeuing the item {Path}: {error}.", Path);
 
+    /// <summary>Deletes the item with its lock and its record, unless one of those two has to be left.</summary>
+    private async ValueTask<TransactionOutcome> CommitAsync(Func<IZnodeTransaction, IZnodeTransaction> more, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            bool deletesRecord = itemLock.Attempt.HasRecord && !_leavesRecord;
+            IZnodeTransaction transaction = context.Client.BeginTransaction().Delete(Path);
+            transaction = _leavesLock ? transaction.Check(itemLock.Path, -1) : transaction.Delete(itemLock.Path);
+            transaction = deletesRecord ? transaction.Delete(itemLock.Attempt.RecordPath) : transaction;
+            bool wasUnknown = itemLock.MayBeDeleted;
+            itemLock.MayBeDeleted = true;
+            TransactionOutcome outcome = await more(transaction).CommitAsync(cancellationToken);
+            itemLock.MayBeDeleted = wasUnknown || outcome.Committed || outcome is { FailedIndex: LockIndex, Error: ErrorCode.NoNode };
+            if (outcome is { FailedIndex: LockIndex, Error: ErrorCode.NoAuth } && !_leavesLock)
+            {
+                _leavesLock = true;
+                continue;
+            }
+
+            if (outcome.FailedIndex != RecordIndex || !deletesRecord)
+                return outcome;
+            _leavesRecord = true;
+            if (outcome.Error != ErrorCode.NoNode)
+                itemLock.Attempt.RecordRefused(AttemptRecord.Refusal(outcome.Error, itemLock.Attempt.RecordPath));
+        }
+    }
+
     /// <summary>Deletes the item if it is still locked. <paramref name="more"/> adds operations to the same transaction.</summary>
     private async ValueTask<bool> EndAsync(Func<IZnodeTransaction, IZnodeTransaction> more, CancellationToken cancellationToken)
     {
@@ -67,18 +106,16 @@ internal sealed class QueueItem(
             using IDisposable underThisSession = itemLock.CancelWhenLost(commit);
             try
             {
-                IZnodeTransaction transaction = context.Client.BeginTransaction().Check(itemLock.Path, -1).Delete(Path);
-                TransactionOutcome outcome = await more(transaction).CommitAsync(commit.Token);
-
-                if (outcome.FailedIndex > DeleteIndex || (_unknownOutcome is null && outcome.Error is not (ErrorCode.Ok or ErrorCode.NoNode)))
+                TransactionOutcome outcome = await CommitAsync(more, commit.Token);
+                if (outcome.FailedIndex > LockIndex || (_unknownOutcome is null && outcome.Error is not (ErrorCode.Ok or ErrorCode.NoNode)))
                 {
-                    // An operation after the delete can fail only if the item still existed, so no earlier attempt succeeded either.
+                    // An operation after the deletions can fail only if the item still existed, so no earlier attempt succeeded either.
                     _unknownOutcome = null;
                     throw Refused(outcome.Error);
                 }
 
-                // Only the lock's owner deletes the item. If the lock exists and the item does not, an earlier attempt deleted it.
-                bool isDeleted = outcome is { FailedIndex: DeleteIndex, Error: ErrorCode.NoNode };
+                // Only the lock's owner deletes the item. If it is gone while the session lasts, an earlier attempt deleted it.
+                bool isDeleted = outcome is { FailedIndex: ItemIndex, Error: ErrorCode.NoNode };
                 bool ended = outcome.Committed || (_unknownOutcome is not null && isDeleted);
                 if (!ended && _unknownOutcome is not null)
                     break;
@@ -86,7 +123,7 @@ internal sealed class QueueItem(
                 HasEnded = ended;
 
                 // Return the result without waiting for the release. DisposeAsync waits for it.
-                _ = itemLock.ReleaseAsync();
+                _ = itemLock.ReleaseAsync(isDeleted: outcome.Committed && !_leavesLock);
                 return ended;
             }
             catch (OutcomeUnknownException e)

@@ -49,14 +49,21 @@ internal static class QueueItemName
     /// <summary>Sorts the items of a queue into delivery order.</summary>
     /// <param name="names">The children of the queue's path. Those that are not items of this kind are skipped.</param>
     /// <returns>The items, each with its due time in milliseconds since the Unix epoch.</returns>
-    public static IEnumerable<(string Name, long DueAt)> InOrder(QueueKind kind, IEnumerable<string> names)
+    public static IEnumerable<(string Name, long DueAt)> InOrder(QueueKind kind, IEnumerable<string> names) => names
+        .Where(name => Fits(kind, name))
+        .Select(name => (Name: name, DueAt: DueAtOf(kind, name) ?? 0))
+        .Order(Comparer<(string Name, long DueAt)>.Create((x, y) => Compare(kind, x, y)));
+
+    /// <summary>Returns an item's due time, which is zero if it has none, or null if the name does not fit this kind of queue.</summary>
+    public static long? DueAtOf(QueueKind kind, string name) => !Fits(kind, name) ? null : kind == QueueKind.Delay ? DueAt(PlaceOf(name)) ?? 0 : 0;
+
+    /// <summary>Compares two items by delivery order.</summary>
+    public static int Compare(QueueKind kind, (string Name, long DueAt) x, (string Name, long DueAt) y)
     {
-        bool byArrival = kind is QueueKind.Delay or QueueKind.Identified;
-        return names
-            .Where(name => Fits(kind, name))
-            .Select(name => (Name: name, DueAt: kind == QueueKind.Delay ? DueAt(PlaceOf(name)) ?? 0 : 0))
-            .OrderBy(static item => item.DueAt)
-            .ThenBy(item => byArrival ? item.Name[^SequenceDigits..] : item.Name, StringComparer.Ordinal);
+        int order = x.DueAt.CompareTo(y.DueAt);
+        if (order == 0 && kind is QueueKind.Delay or QueueKind.Identified)
+            order = x.Name.AsSpan(^SequenceDigits).SequenceCompareTo(y.Name.AsSpan(^SequenceDigits));
+        return order != 0 ? order : string.CompareOrdinal(x.Name, y.Name);
     }
 
     private static bool Fits(QueueKind kind, string name) => IsItem(kind, name) && (kind == QueueKind.Simple || Fits(kind, PlaceOf(name)));

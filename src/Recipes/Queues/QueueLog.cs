@@ -21,6 +21,21 @@ internal static partial class QueueLog
     [LoggerMessage(3453, LogLevel.Warning, "Failed to dispose the queue item {Path}. It may still be locked.")]
     public static partial void QueueItemNotReleased(this ILogger logger, ZnodePath path, Exception exception);
 
+    [LoggerMessage(3454, LogLevel.Warning,
+        "A consumer disappeared while it worked on the queue item {Path} (crash number {Crashes}). The item waits for {Delay}. "
+        + "If this repeats, check whether the item crashes its process.")]
+    public static partial void QueueItemCrashed(this ILogger logger, ZnodePath path, int crashes, TimeSpan delay);
+
+    [LoggerMessage(3455, LogLevel.Error,
+        "Cannot lock an item of the queue {Path}, because a quota is full. Raise the quota that covers {Locks}, or delete znodes under it. "
+        + "Retrying every second.")]
+    public static partial void QueueLockRefused(this ILogger logger, ZnodePath path, ZnodePath locks, Exception exception);
+
+    [LoggerMessage(3456, LogLevel.Warning,
+        "Cannot record attempts for the queue {Path}. Its items are still processed, but failures are not shown and crashes cause no delay. "
+        + "Check the ACL and the quota of {Directory}.")]
+    public static partial void QueueRecordRefused(this ILogger logger, ZnodePath path, ZnodePath directory, Exception exception);
+
     [LoggerMessage(3460, LogLevel.Warning,
         "The name of the queue item {Path} does not fit a {Kind} queue, so this consumer leaves it. "
         + "Set QueueOptions.Kind to the same value in every producer and consumer.")]

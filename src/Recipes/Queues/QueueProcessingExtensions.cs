@@ -11,6 +11,7 @@ public static class QueueProcessingExtensions
     /// An item is completed if the handler returns and its token is not canceled. If the handler throws, the lock is lost or the completion
     /// fails, the cause is logged and the item stays in the queue. This call then skips the item for a delay that doubles from a second to
     /// a minute, so the item loses its order. If you implement <see cref="IQueueItem"/> yourself, your item is disposed after that delay.
+    /// An item that has crashed its consumer's process more than once waits for a minute to an hour.
     /// </remarks>
     /// <param name="queue">The queue.</param>
     /// <param name="handler">

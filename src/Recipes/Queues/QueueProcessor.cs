@@ -8,23 +8,30 @@ namespace Coordination.Recipes;
 /// <param name="time">The clock for the delays of items that the application implements.</param>
 internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> handler, ILogger? logger, TimeProvider time)
 {
+    // It flows through a decorator of the queue, which a parameter could not.
+    private static readonly AsyncLocal<bool> Taking = new();
+
+    /// <summary>Whether the caller is the stream of a processor, whose failed and crashed items must be delayed.</summary>
+    public static bool IsTaking => Taking.Value;
+
     public async Task RunAsync(IDistributedQueue queue, CancellationToken stopping)
     {
         await LeaveContext.Now();
-        IAsyncEnumerable<IQueueItem> items =
-            (queue is DistributedQueue own ? own.TakeAsync(skipsRefusedItems: true, stopping) : queue.TakeAsync(stopping))
+        Taking.Value = true;
+        IAsyncEnumerable<IQueueItem> items = queue.TakeAsync(stopping)
             ?? throw new InvalidOperationException("The queue returned no stream. If it is a test double, make its TakeAsync return one.");
         await using var held = new HeldItems(time, ReleaseAsync);
         await foreach (IQueueItem item in items.WithCancellation(stopping))
         {
             Outcome outcome = await ProcessAsync(item, stopping);
+            (item as QueueItem)?.Measure(outcome.Label);
             if (outcome.Kind is OutcomeKind.Completed or OutcomeKind.Stopped)
             {
                 await ReleaseAsync(item);
             }
             else if (item is QueueItem ownItem)
             {
-                Report(item, outcome, ownItem.Postpone());
+                Report(item, outcome, ownItem.Postpone(outcome.Kind == OutcomeKind.Lost ? null : outcome.Error));
                 await ReleaseAsync(item);
             }
             else
@@ -54,6 +61,8 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
 
     private async Task<Outcome> ProcessAsync(IQueueItem item, CancellationToken stopping)
     {
+        // The handler may take items from another queue.
+        Taking.Value = false;
         try
         {
             // On a mocked item, CreateLinkedTokenSource returns null, because mocking libraries override default interface methods.
@@ -108,7 +117,16 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
 
     private ShieldedLogger LoggerOf(IQueueItem item) => new(logger ?? (item as QueueItem)?.Logger ?? new StandardErrorLogger());
 
-    private readonly record struct Outcome(OutcomeKind Kind, Exception? Error = null);
+    private readonly record struct Outcome(OutcomeKind Kind, Exception? Error = null)
+    {
+        public string Label => Kind switch
+        {
+            OutcomeKind.Completed => "succeeded",
+            OutcomeKind.Stopped => "canceled",
+            OutcomeKind.Lost => "lost",
+            _ => "failed",
+        };
+    }
 
     private enum OutcomeKind
     {

@@ -1,187 +1,137 @@
-using System.Threading.Channels;
 using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One consumer's cached list of a queue's items and locks, which it refreshes when the queue changes.</summary>
-internal sealed class QueueReader : IDisposable
+/// <summary>One consumer's choice of its next item from the shared backlog.</summary>
+/// <param name="delaysItems">Whether failed and crashed items wait and lose their order, as they do for <c>ProcessAsync</c>.</param>
+internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, CrashGate gate, bool delaysItems) : IDisposable
 {
-    private readonly RecipeContext _context;
-    private readonly ZnodePath _path;
-    private readonly ZnodePath _locks;
-    private readonly QueueKind _kind;
-    private readonly bool _skipsRefusedItems;
-    private readonly RetrySchedule _retries;
-    private readonly Channel<bool> _changes = SignalChannel.Create();
-    private readonly IDisposable[] _subscriptions;
-    private readonly HashSet<string> _unreadable = new(StringComparer.Ordinal);
-    private readonly Queue<(string Name, long DueAt)> _known = new();
-    private HashSet<string> _locked = [];
-    private (string Name, long DueAt)[] _listing = [];
-    private volatile bool _isListingStale = true;
+    private readonly RetrySchedule _retries = new(context.Time);
+    private volatile bool _delaysItems = delaysItems;
 
-    public QueueReader(RecipeContext context, ZnodePath path, ZnodePath locks, QueueKind kind, bool skipsRefusedItems)
-    {
-        _context = context;
-        _path = path;
-        _locks = locks;
-        _kind = kind;
-        _skipsRefusedItems = skipsRefusedItems;
-        _retries = new(context.Time);
-        _subscriptions = [Follow(path), Follow(locks)];
-    }
+    /// <summary>The latest and the last item of the current pass through the queue.</summary>
+    private (BacklogEntry Latest, BacklogEntry Last)? _pass;
 
-    /// <summary>Receives the names in each new listing of the queue.</summary>
-    public Action<IReadOnlyList<string>>? Listed { get; init; }
+    /// <summary>The time until the first item is due.</summary>
+    private TimeSpan _untilDue;
 
     /// <summary>Waits for an unlocked item and locks it.</summary>
     /// <param name="cancellationToken">Cancels the wait without leaving a lock behind.</param>
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     public async Task<QueueItem> NextAsync(CancellationToken cancellationToken)
     {
-        await _context.StandByUnderBuildToolAsync(cancellationToken);
+        await context.StandByUnderBuildToolAsync(cancellationToken);
         while (true)
         {
             try
             {
-                if (_known.Count == 0 || (_kind is QueueKind.Priority or QueueKind.Delay && _changes.Reader.TryPeek(out bool _)))
-                    await ListAsync(cancellationToken);
-                if (_retries.GoesFirst && await TakeRetryAsync(cancellationToken) is { } retry)
-                    return retry;
-                (QueueItem? item, TimeSpan? due) = await TakeFirstAsync(cancellationToken);
-                item ??= await TakeRetryAsync(cancellationToken);
-                if (item is not null)
+                (Task changed, long started) = (backlog.Changed, context.Time.GetTimestamp());
+                if (await backlog.PickAsync(Pick, cancellationToken) is not { } entry)
+                {
+                    await WaitAsync(changed, started, cancellationToken);
+                }
+                else if (await ClaimOf(entry).TryTakeAsync(cancellationToken) is { } item)
+                {
+                    _retries.Delivered();
                     return item;
-                await WaitForChangeAsync(due, cancellationToken);
+                }
+            }
+            catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
+            {
+                backlog.Refusals.LockRefused(e);
+                await Task.Delay(RetryRules.WriteRejectionDelay, context.Time, cancellationToken);
             }
             catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
             {
-                // An item that could not be locked has left the cached list, and no watch event may follow. Force a new listing to find it.
-                _known.Clear();
-                _isListingStale = true;
-                _context.Logger.WaitInterrupted(_path, e);
-                await Task.Delay(RetryRules.IsWriteRejection(e) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay, _context.Time, cancellationToken);
+                context.Logger.WaitInterrupted(backlog.Layout.Items, e);
+                await Task.Delay(RetryRules.IsWriteRejection(e) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay, context.Time, cancellationToken);
             }
         }
     }
 
-    public void Dispose()
-    {
-        foreach (IDisposable subscription in _subscriptions)
-            subscription.Dispose();
-    }
+    public void Dispose() => backlog.Leave(_retries);
 
-    private IDisposable Follow(ZnodePath path) => _context.Client.ObserveChildren(path).Subscribe(
-        _ =>
+    private ItemClaim ClaimOf(BacklogEntry entry) => new(context, backlog, entry, _delaysItems ? gate : null)
+    {
+        Postpone = lasted =>
         {
-            if (path == _path)
-                _isListingStale = true;
-            _changes.Writer.TryWrite(true);
+            _delaysItems = true;
+            TimeSpan delay = _retries.Postpone(entry.Name, lasted);
+            backlog.Post(mirror =>
+            {
+                entry.HasFailed = true;
+                if (mirror.Index.Find(entry.Name) == entry)
+                    mirror.Index.Place(entry);
+                else
+                    _retries.Forget(entry.Name);
+            });
+            return delay;
         },
-        error => _changes.Writer.TryComplete(error),
-        () => _changes.Writer.TryComplete(new ObjectDisposedException(nameof(ICoordinationClient))));
+    };
 
-    private async Task ListAsync(CancellationToken cancellationToken)
+    private BacklogEntry? Pick(QueueIndex index)
     {
-        // Consume the change signal and clear the cache together. If the listing below fails, the empty cache forces another one.
-        _changes.Reader.TryRead(out bool _);
-        _known.Clear();
+        if (!_delaysItems)
+            return IfDue(backlog.Layout.Kind is QueueKind.Priority or QueueKind.Delay ? index.FirstFree : NextOfPass(index));
 
-        // List the locks before the items. The lock list may then include finished items, but no available item is missed.
-        _locked = new(await _context.Client.NamesAsync(_locks, cancellationToken), StringComparer.Ordinal);
-
-        // A failed attempt changes only the locks. Listing the items after each one would cost the square of the number of failed items.
-        if (_isListingStale || _retries.UntilNext is null)
-        {
-            _isListingStale = false;
-            IReadOnlyList<string> names = await _context.Client.NamesAsync(_path, cancellationToken);
-            _listing = [.. QueueItemName.InOrder(_kind, names)];
-            _retries.KeepOnly(names);
-            Listed?.Invoke(names);
-        }
-
-        foreach ((string Name, long DueAt) item in _listing)
-            _known.Enqueue(item);
+        index.Subscribe(_retries);
+        _retries.EndAttempt();
+        return (_retries.GoesFirst ? NextRetry(index) : null) ?? IfDue(index.FirstUntried) ?? NextRetry(index);
     }
 
-    /// <summary>Tries only one due item, so that items which the server refuses to return cannot keep the others waiting.</summary>
-    private async Task<QueueItem?> TakeRetryAsync(CancellationToken cancellationToken) =>
-        _retries.TakeDue() is { } name ? await TryTakeAsync(name, cancellationToken) : null;
-
-    private async Task<(QueueItem? Item, TimeSpan? Due)> TakeFirstAsync(CancellationToken cancellationToken)
+    /// <summary>Finishes a pass before it starts over, so that an item which is released again and again cannot block the others.</summary>
+    private BacklogEntry? NextOfPass(QueueIndex index)
     {
-        while (_known.TryPeek(out (string Name, long DueAt) next))
-        {
-            long early = next.DueAt - _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            if (early > 0)
-                return (null, TimeSpan.FromMilliseconds(early));
+        if (_pass is var (latest, last) && index.FreeBetween(latest, last) is { } next)
+            _pass = (next, last);
+        else
+            _pass = (index.FirstFree, index.LastFree) is ({ } first, { } end) ? (first, end) : null;
+        return _pass?.Latest;
+    }
 
-            _known.Dequeue();
-            if (_locked.Contains(next.Name) || _unreadable.Contains(next.Name) || _retries.Contains(next.Name))
+    private BacklogEntry? NextRetry(QueueIndex index)
+    {
+        while (_retries.TakeDue() is { } name)
+        {
+            if (index.Find(name) is not { } entry || !index.IsFree(entry))
                 continue;
-            if (await TryTakeAsync(next.Name, cancellationToken) is { } item)
-                return (item, null);
+
+            long now = context.Time.GetTimestamp();
+            TimeSpan wait = entry.NotBefore > now ? context.Time.GetElapsedTime(now, entry.NotBefore)
+                : entry.Record is { Data.Crashes: > 0 } && gate.IsTaken ? CrashGate.Delay
+                : UntilDue(entry);
+            if (wait <= TimeSpan.Zero)
+            {
+                _retries.BeginRetry();
+                return entry;
+            }
+
+            _retries.Defer(name, wait);
         }
 
-        return (null, null);
+        return null;
     }
 
-    private async Task<QueueItem?> TryTakeAsync(string name, CancellationToken cancellationToken)
+    private BacklogEntry? IfDue(BacklogEntry? entry)
     {
-        if (await ItemLock.TryTakeAsync(_context, _locks / name, cancellationToken) is not { } itemLock)
-            return null;
-
-        QueueItem? item = null;
-        try
-        {
-            if (await _context.Client.TryGetAsync(_path / name, cancellationToken) is { } znode)
-                item = new(_context, itemLock, znode, _kind == QueueKind.Simple ? [znode.Data] : QueueEnvelope.Unwrap(znode), _retries);
-            else
-                _retries.Forget(name);
-        }
-        catch (UnreadableValueException e)
-        {
-            _unreadable.Add(name);
-            _retries.Forget(name);
-            _context.Logger.UnreadableItem(_path / name, e.Message);
-        }
-        catch (AccessDeniedException e) when (_skipsRefusedItems)
-        {
-            _context.Logger.QueueItemFailed(_path / name, _retries.Postpone(name, lasted: TimeSpan.Zero), e);
-        }
-        finally
-        {
-            if (item is null)
-                _ = itemLock.ReleaseAsync();
-            else
-                itemLock.Loss.InRequest = LostHandleScope.Acquired(item.Path, item.HandleLostToken);
-        }
-
-        return item;
+        _untilDue = entry is null ? QueueBacklog.ListingInterval : UntilDue(entry);
+        return _untilDue == TimeSpan.Zero ? entry : null;
     }
 
-    private async Task WaitForChangeAsync(TimeSpan? due, CancellationToken cancellationToken)
-    {
-        if (_retries.UntilNext is { } retry && (due is null || retry < due))
-            due = retry;
+    /// <summary>The result is capped, because a due time can be beyond the range of every time type.</summary>
+    private TimeSpan UntilDue(BacklogEntry entry) => backlog.Layout.Kind != QueueKind.Delay ? TimeSpan.Zero : TimeSpan.FromMilliseconds(
+        Math.Clamp((double)entry.DueAt - context.Time.GetUtcNow().ToUnixTimeMilliseconds(), 0, QueueBacklog.ListingInterval.TotalMilliseconds));
 
-        // Timers have a maximum duration, so cap the wait at one day. The only cost is an extra check of the queue.
-        TimeSpan limit = due is { } wait ? (wait < TimeSpan.FromDays(1) ? wait : TimeSpan.FromDays(1)) : Timeout.InfiniteTimeSpan;
-        using CancellationTokenSource timer = new(limit, _context.Time);
+    private async Task WaitAsync(Task changed, long started, CancellationToken cancellationToken)
+    {
+        TimeSpan limit = _retries.UntilNext is { } retry && retry < _untilDue ? retry : _untilDue;
+        using CancellationTokenSource timer = new(limit, context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);
 
         // The clock may have moved on before the timer was set.
-        if (_retries.UntilNext == TimeSpan.Zero)
-            return;
-        try
-        {
-            bool open = await _changes.Reader.WaitToReadAsync(either.Token);
-            ObjectDisposedException.ThrowIf(!open, typeof(ICoordinationClient));
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            // An item is due.
-        }
+        if (context.Time.GetElapsedTime(started) < limit)
+            await changed.WaitAsync(either.Token).ConfigureAwait(RetryRules.NoThrow);
+        cancellationToken.ThrowIfCancellationRequested();
     }
 }

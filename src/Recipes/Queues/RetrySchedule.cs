@@ -1,6 +1,6 @@
 namespace Coordination.Recipes;
 
-/// <summary>The items that one consumer has failed to process, and when it tries each of them again.</summary>
+/// <summary>The items that have failed or crashed, and when one consumer tries each of them again.</summary>
 /// <remarks>It is thread-safe, because a decorator of the queue can take the next item while the previous one is being processed.</remarks>
 internal sealed class RetrySchedule(TimeProvider time)
 {
@@ -14,17 +14,19 @@ internal sealed class RetrySchedule(TimeProvider time)
     private readonly Dictionary<string, Retry> _byName = new(StringComparer.Ordinal);
     private readonly SortedSet<Retry> _byDueTime = new(ByDueTime);
     private TimeSpan _othersFirstUntil;
+    private TimeSpan? _retryStartedAt;
+    private bool _followsRetry;
 
     /// <summary>
-    /// Whether a due retry precedes the other items. After a failure, those come first for as long as the failed attempt lasted. Retries
-    /// therefore take at most half of a busy consumer's time, and a backlog cannot delay them forever.
+    /// Whether a due retry precedes the untried items. After a retry or a failure, those come first for as long as it lasted, and one of
+    /// them follows each retry. Retries therefore get at most half of a busy consumer's attempts and time, and are not delayed forever.
     /// </summary>
     public bool GoesFirst
     {
         get
         {
             lock (_gate)
-                return Now >= _othersFirstUntil;
+                return !_followsRetry && Now >= _othersFirstUntil;
         }
     }
 
@@ -48,10 +50,46 @@ internal sealed class RetrySchedule(TimeProvider time)
     /// <summary>Returns the delay after a failure. <paramref name="previous"/> is zero for an item's first failure.</summary>
     public static TimeSpan DelayAfter(TimeSpan previous) => Delays.After(previous, lasted: TimeSpan.Zero);
 
-    public bool Contains(string name)
+    public void BeginRetry()
     {
         lock (_gate)
-            return _byName.ContainsKey(name);
+            _retryStartedAt = Now;
+    }
+
+    /// <summary>Notes that the picked item has reached the application.</summary>
+    public void Delivered()
+    {
+        lock (_gate)
+            _followsRetry = _retryStartedAt is not null;
+    }
+
+    /// <summary>Ends the latest attempt, whose time includes the round trips that locked and released its item.</summary>
+    public void EndAttempt()
+    {
+        lock (_gate)
+        {
+            if (_retryStartedAt is { } start)
+                PutOthersFirst(Now - start);
+            _retryStartedAt = null;
+        }
+    }
+
+    /// <summary>Makes a free item due, unless this consumer is delaying it.</summary>
+    public void Offer(string name)
+    {
+        lock (_gate)
+        {
+            Retry? retry = _byName.GetValueOrDefault(name);
+            if (retry is null or { IsOverdue: true })
+                Schedule(new(name, retry?.Delay ?? TimeSpan.Zero, Now));
+        }
+    }
+
+    /// <summary>Skips an item for a time, without counting a failure.</summary>
+    public void Defer(string name, TimeSpan wait)
+    {
+        lock (_gate)
+            Schedule(new(name, _byName.GetValueOrDefault(name)?.Delay ?? TimeSpan.Zero, Now + wait));
     }
 
     /// <summary>Records a failed attempt and returns the delay until the next one.</summary>
@@ -60,20 +98,23 @@ internal sealed class RetrySchedule(TimeProvider time)
         lock (_gate)
         {
             TimeSpan delay = DelayAfter(_byName.GetValueOrDefault(name)?.Delay ?? TimeSpan.Zero);
-            Schedule(name, delay);
-            _othersFirstUntil = Now + lasted;
+            Schedule(new(name, delay, Now + delay));
+            PutOthersFirst(lasted);
             return delay;
         }
     }
 
-    /// <summary>Returns the item that has been due longest, or null. It is rescheduled, in case it cannot be locked now.</summary>
+    /// <summary>Returns the item that has been due longest, or null. If it is not free, it is due again when it is offered.</summary>
     public string? TakeDue()
     {
         lock (_gate)
         {
             if (_byDueTime.Min is not { } next || next.Due > Now)
                 return null;
-            Schedule(next.Name, next.Delay);
+            if (next.Delay > TimeSpan.Zero)
+                Schedule(next with { Due = Now + next.Delay, IsOverdue = true });
+            else
+                Remove(next.Name);
             return next.Name;
         }
     }
@@ -84,23 +125,12 @@ internal sealed class RetrySchedule(TimeProvider time)
             Remove(name);
     }
 
-    /// <summary>Forgets the items that have left the queue.</summary>
-    public void KeepOnly(IEnumerable<string> names)
-    {
-        lock (_gate)
-        {
-            if (_byName.Count == 0)
-                return;
-            foreach (string gone in _byName.Keys.Except(names, StringComparer.Ordinal).ToList())
-                Remove(gone);
-        }
-    }
+    private void PutOthersFirst(TimeSpan lasted) => _othersFirstUntil = new(Math.Max(_othersFirstUntil.Ticks, (Now + lasted).Ticks));
 
-    private void Schedule(string name, TimeSpan delay)
+    private void Schedule(Retry retry)
     {
-        Remove(name);
-        var retry = new Retry(name, delay, Now + delay);
-        _byName.Add(name, retry);
+        Remove(retry.Name);
+        _byName.Add(retry.Name, retry);
         _byDueTime.Add(retry);
     }
 
@@ -110,5 +140,5 @@ internal sealed class RetrySchedule(TimeProvider time)
             _byDueTime.Remove(retry);
     }
 
-    private sealed record Retry(string Name, TimeSpan Delay, TimeSpan Due);
+    private sealed record Retry(string Name, TimeSpan Delay, TimeSpan Due, bool IsOverdue = false);
 }

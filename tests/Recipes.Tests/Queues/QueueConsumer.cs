@@ -11,11 +11,15 @@ internal sealed class QueueConsumer(ICoordinationClient client, QueueKind kind =
 {
     public const string Path = "/queues/work";
     public const string Locks = Path + "-locks";
+    public const string Records = Path + "-attempts";
 
     private readonly CancellationTokenSource _stop = new();
     private readonly FakeLogger _logger = new();
 
-    public ObservedTimeProvider Time { get; } = new();
+    public ObservedTimeProvider Time { get; init; } = new();
+
+    /// <summary>Consumers with the same gate count as one process.</summary>
+    public CrashGate Gate { get; init; } = new();
 
     public ConcurrentQueue<string> Attempts { get; } = new();
 
@@ -52,7 +56,7 @@ internal sealed class QueueConsumer(ICoordinationClient client, QueueKind kind =
 
     public QueueConsumer Start(Func<IDistributedQueue, IDistributedQueue>? decorate = null)
     {
-        IDistributedQueue queue = new DistributedQueue(new(client, _logger, RecipeMetrics.Shared, Time), Path, new() { Kind = kind });
+        IDistributedQueue queue = new DistributedQueue(new(client, _logger, RecipeMetrics.Shared, Time), Path, new() { Kind = kind }) { CrashGate = Gate };
         Running = decorate is null
             ? queue.ProcessAsync(HandleAsync, _stop.Token)
             : new QueueProcessor(HandleAsync, _logger, Time).RunAsync(decorate(queue), _stop.Token);

@@ -20,14 +20,15 @@ public sealed class QueueFaultTests : IAsyncLifetime
         _queue = _client.CreateQueue(Path);
     }
 
-    public static TheoryData<int> Steps => [.. Enumerable.Range(0, 5)];
+    public static TheoryData<int> Steps => [.. Enumerable.Range(0, 9)];
 
     public ValueTask InitializeAsync() => _queue.PutAsync("job"u8.ToArray());
 
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     /// <summary>
-    /// The steps are: list the locks, list the items, before the lock is created, after it is created, and read the item.
+    /// The steps are: list the locks, the items and the records; before and after the lock is created; read the item and its record; and
+    /// before and after the record is created.
     /// </summary>
     [Theory]
     [MemberData(nameof(Steps))]
@@ -42,6 +43,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await RecipeFixture.UntilChildrenAsync(_client, Locks, 0);
         Assert.Equal(1, await _queue.CountAsync());
         await NothingNeedsTheSessionAsync();
+        Assert.Empty(await RecipeFixture.ChildrenAsync(_client, Path + "-attempts"));
     }
 
     [Theory]

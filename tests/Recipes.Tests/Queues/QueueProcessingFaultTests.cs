@@ -132,12 +132,39 @@ public sealed class QueueProcessingFaultTests : IAsyncDisposable
         Assert.Equal([3452], consumer.Events);
     }
 
+    /// <summary>After the first item, the transactions alternate between taking an item and completing it.</summary>
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public async Task A_lost_reply_is_no_crash_and_leaves_nothing_behind(int transaction, bool losesSession)
+    {
+        await PutAsync(_other, QueueKind.Fifo, "one", "two");
+        int committed = 0;
+        _client.After = (step, _, _) =>
+        {
+            if (step is not "multi" || Interlocked.Increment(ref committed) != transaction)
+                return Task.CompletedTask;
+            if (losesSession)
+                _client.ExpireSession();
+            throw new OutcomeUnknownException("The reply was lost.");
+        };
+        await using QueueConsumer consumer = new QueueConsumer(_client).Start();
+
+        await consumer.Time.AdvanceUntilAsync(RecipeFixture.UntilChildrenAsync(_other, Path, 0), Second);
+
+        await RecipeFixture.UntilChildrenAsync(_other, Locks, 0);
+        await RecipeFixture.UntilChildrenAsync(_other, Records, 0);
+        Assert.Equal(["one", "two"], consumer.Attempts);
+        Assert.Empty(consumer.Events);
+    }
+
     [Fact]
     public async Task An_item_that_the_client_may_not_read_is_skipped_until_it_may()
     {
         await PutAsync(_other, QueueKind.Fifo, "secret", "job");
         _client.Before = static (step, path, _) =>
-            step is "get" && path.Name.EndsWith('0') ? throw new AccessDeniedException(path) : Task.CompletedTask;
+            step is "get" && path.Name is "queue-0000000000" ? throw new AccessDeniedException(path) : Task.CompletedTask;
         await using QueueConsumer consumer = new QueueConsumer(_client).Start();
         await consumer.Time.WaitForTimerAsync(Second);
         Assert.Equal([3450], consumer.Events);

@@ -1,0 +1,203 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+internal sealed record StoredAttempts(AttemptRecord Data, int Version)
+{
+    /// <summary>Data that is not a record counts as an empty one, and is overwritten.</summary>
+    public static StoredAttempts? Of(Znode? znode) => znode is null ? null : new(AttemptRecord.Read(znode.Data.Span) ?? new(), znode.Stat.Version);
+}
+
+/// <summary>
+/// Admits one item that has crashed before. A crash counts against every item that its process was working on, so an innocent item is
+/// cleared only if it next runs without the guilty one.
+/// </summary>
+internal sealed class CrashGate
+{
+    public static readonly CrashGate OfProcess = new();
+
+    /// <summary>How long a consumer skips a crashed item while another one is in work.</summary>
+    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
+
+    private ItemAttempt? _owner;
+
+    public bool IsTaken => Volatile.Read(ref _owner) is not null;
+
+    public bool TryEnter(ItemAttempt attempt) => (Interlocked.CompareExchange(ref _owner, attempt, comparand: null) ?? attempt) == attempt;
+
+    public void Exit(ItemAttempt attempt) => Interlocked.CompareExchange(ref _owner, value: null, attempt);
+}
+
+/// <summary>One attempt at an item: its part of the <see cref="AttemptRecord"/>, and its reservation in the backlog.</summary>
+/// <param name="gate">Null if the consumer delays nothing.</param>
+internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, BacklogEntry entry, CrashGate? gate)
+{
+    private static readonly CreateOptions Container = new() { Kind = CreateKind.Container };
+
+    private readonly string _id = Guid.NewGuid().ToString("N");
+    private readonly Lock _lock = new();
+    private volatile StoredAttempts? _stored = entry.Record;
+    private volatile Trace _trace;
+    private Task? _end;
+    private int _isReturned;
+
+    /// <summary>Whether the record names this attempt.</summary>
+    private enum Trace
+    {
+        None,
+        Unknown,
+        Stored,
+    }
+
+    public ZnodePath RecordPath { get; } = AttemptRecord.PathOf(backlog.Layout.Items / entry.Name);
+
+    public bool HasRecord => _stored is not null;
+
+    /// <summary>Why the attempt failed, or null if it did not.</summary>
+    public Exception? Failure { get; set; }
+
+    /// <summary>Whether nothing is known that must be weighed before the attempt starts.</summary>
+    public bool StartsWithLock => !backlog.Refusals.SkipsRecords && _stored is null or { Data: { Running: null, Crashes: 0 } };
+
+    /// <summary>Commits the lock's transaction, with the start of the attempt as its last operation.</summary>
+    public ValueTask<TransactionOutcome> StartWithAsync(IZnodeTransaction transaction, CancellationToken cancellationToken) =>
+        WriteAsync(transaction, Started(_stored?.Data ?? new()), cancellationToken);
+
+    /// <summary>Counts an earlier attempt that has crashed, and starts this one unless the item must wait. The item must be locked.</summary>
+    /// <param name="item">The item's stat, or the default value if the client may not read it.</param>
+    /// <param name="now">The servers' time.</param>
+    /// <returns>How long the item must wait, or zero.</returns>
+    public async Task<TimeSpan> StartAsync(ZnodeStat item, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (true)
+            {
+                Znode? znode = await context.Client.TryGetAsync(RecordPath, cancellationToken);
+                if (znode is not null && AttemptRecord.IsStale(znode.Stat, item))
+                {
+                    await context.Client.DeleteAsync(RecordPath, cancellationToken: cancellationToken);
+                    znode = null;
+                }
+
+                _stored = StoredAttempts.Of(znode);
+                if (await TryStartAsync(znode?.Stat ?? default, now, cancellationToken) is { } wait)
+                    return wait;
+            }
+        }
+        catch (CoordinationException e) when (!RetryRules.IsTransient(e) && !RetryRules.IsWriteRejection(e))
+        {
+            RecordRefused(e);
+            return TimeSpan.Zero;
+        }
+    }
+
+    /// <summary>Records that this process has outlived the attempt. Never throws, and every call returns the same task.</summary>
+    /// <returns>A task that also completes when the servers reject writes. The retries then continue in the background.</returns>
+    public Task EndAsync()
+    {
+        lock (_lock)
+            return _end ??= _trace == Trace.None ? Task.CompletedTask : ItemLock.CleanUpAsync(context, RecordPath, TryEndAsync);
+    }
+
+    /// <summary>Returns the item only after the end is recorded, so that this client never counts its own attempt as a crash.</summary>
+    public async Task EndAndReturnAsync()
+    {
+        await EndAsync();
+        Return();
+    }
+
+    /// <summary>Lets the client's other consumers have the item. Only the first call counts.</summary>
+    public void Return(bool isCompleted = false)
+    {
+        gate?.Exit(this);
+        if (isCompleted)
+            _trace = Trace.None;
+        if (Interlocked.Exchange(ref _isReturned, 1) != 0)
+            return;
+        entry.Record = _stored;
+        backlog.Return(entry, isCompleted);
+    }
+
+    public void RecordRefused(Exception refusal) => backlog.Refusals.RecordRefused(refusal);
+
+    private AttemptRecord Started(AttemptRecord record) =>
+        record with { Running = _id, IsDelayed = false, RetryNow = false, LockPath = backlog.Layout.CustomLocks };
+
+    /// <returns>Null if another client has changed the record, or the server has just deleted its empty parent.</returns>
+    private async Task<TimeSpan?> TryStartAsync(ZnodeStat stat, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        if (_stored is null && backlog.Refusals.SkipsRecords)
+            return TimeSpan.Zero;
+
+        AttemptRecord record = _stored?.Data ?? new();
+        bool hasCrashed = record.Running is not null;
+        record = record.AfterCrash();
+        TimeSpan wait = gate is null || !record.IsDelayed ? TimeSpan.Zero : hasCrashed ? record.CrashDelay : record.DelayedUntil(stat) - now ?? default;
+        if (wait <= TimeSpan.Zero)
+            wait = record.Crashes > 0 && gate?.TryEnter(this) == false ? CrashGate.Delay : TimeSpan.Zero;
+        if (wait > TimeSpan.Zero && !hasCrashed)
+            return wait;
+
+        AttemptRecord next = wait > TimeSpan.Zero ? record : Started(record);
+        bool isNew = _stored is null;
+        IZnodeTransaction transaction = context.Client.BeginTransaction();
+        TransactionOutcome outcome =
+            await WriteAsync(isNew ? transaction.Create(RecordPath.Parent, default, Container) : transaction, next, cancellationToken);
+        bool existed = !isNew || outcome.Error == ErrorCode.NodeExists;
+        if (isNew && outcome.FailedIndex == 0)
+            outcome = await WriteAsync(context.Client.BeginTransaction(), next, cancellationToken);
+        if (!outcome.Committed)
+            return existed && outcome.Error is ErrorCode.BadVersion or ErrorCode.NoNode ? null : throw AttemptRecord.Refusal(outcome.Error, RecordPath);
+
+        if (hasCrashed)
+        {
+            context.Logger.QueueItemCrashed(backlog.Layout.Items / entry.Name, record.Crashes, wait);
+            context.Metrics.Queues?.Crashed(backlog.Layout.Items);
+        }
+
+        return wait;
+    }
+
+    /// <summary>Adds the write of the record to a transaction, and commits it. Null deletes the record.</summary>
+    private async ValueTask<TransactionOutcome> WriteAsync(IZnodeTransaction transaction, AttemptRecord? next, CancellationToken cancellationToken)
+    {
+        (StoredAttempts? stored, Trace before) = (_stored, _trace);
+        transaction = next is null ? transaction.Delete(RecordPath, stored?.Version)
+            : stored is null ? transaction.Create(RecordPath, next.ToBytes())
+            : transaction.Set(RecordPath, next.ToBytes(), stored.Version);
+        _trace = Trace.Unknown;
+        TransactionOutcome outcome = await transaction.CommitAsync(cancellationToken);
+        if (outcome.Committed)
+            _stored = next is null ? null : new(next, stored is null ? 0 : unchecked(stored.Version + 1));
+        _trace = !outcome.Committed ? before : string.Equals(next?.Running, _id, StringComparison.Ordinal) ? Trace.Stored : Trace.None;
+        return outcome;
+    }
+
+    private async Task TryEndAsync()
+    {
+        while (_trace != Trace.None)
+        {
+            if (_trace == Trace.Unknown)
+            {
+                await context.Client.SyncAsync(RecordPath, CancellationToken.None);
+                _stored = StoredAttempts.Of(await context.Client.TryGetAsync(RecordPath, CancellationToken.None));
+            }
+
+            if (_stored?.Data.AfterEnd(_id, Failure?.GetType().FullName) is not { } ended)
+                return;
+            bool isEmpty = ended is { Attempts: 0, Running: null };
+            TransactionOutcome outcome = await WriteAsync(context.Client.BeginTransaction(), isEmpty ? null : ended, CancellationToken.None);
+
+            // A record that still names this attempt would count as a crash. If one way to change it is refused, try the other.
+            if (outcome.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode))
+            {
+                RecordRefused(AttemptRecord.Refusal(outcome.Error, RecordPath));
+                outcome = await WriteAsync(context.Client.BeginTransaction(), isEmpty ? ended : null, CancellationToken.None);
+            }
+
+            _trace = outcome.Error is ErrorCode.BadVersion ? Trace.Unknown : Trace.None;
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// The view of a queue that all consumers of one client share, so that they watch it once and never compete for an item. It has no loop of
+/// its own: a consumer that is free refreshes it and picks an item. It lives until its last consumer leaves.
+/// </summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Leave disposes the watches.")]
+internal sealed class QueueBacklog
+{
+    /// <summary>How often the queue is listed again. Servers withhold the events of znodes that the client may not read.</summary>
+    public static readonly TimeSpan ListingInterval = TimeSpan.FromMinutes(5);
+
+    private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<(QueueLayout, TimeProvider), QueueBacklog>> OfClients = [];
+
+    private readonly RecipeContext _context;
+    private readonly QueueChanges _changes;
+    private readonly SemaphoreSlim _turn = new(1);
+
+    // Changes from outside a turn. They wait for the next refresh, so that none overlaps with a read of the same item.
+    private readonly ConcurrentQueue<Action<QueueMirror>> _posted = new();
+    private QueueMirror? _mirror;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _consumers;
+    private long _refreshesStarted;
+    private long _latestRefresh;
+    private long _listedAt;
+
+    private QueueBacklog(RecipeContext context, QueueLayout layout, Action<IReadOnlyList<string>, bool> seen)
+    {
+        (_context, Layout) = (context, layout);
+        _changes = new(context.Client, layout, Signal);
+        _mirror = new(context, layout, seen);
+        Refusals = new(context, layout);
+    }
+
+    public QueueLayout Layout { get; }
+
+    public QueueRefusals Refusals { get; }
+
+    /// <summary>Whether the parents of locks and records have been seen. If they have gone since, one transaction fails.</summary>
+    public bool HasParents { get; set; }
+
+    /// <summary>Completes at the next change. Read it before <see cref="PickAsync"/>, so that no change is missed.</summary>
+    public Task Changed => Volatile.Read(ref _changed).Task;
+
+    /// <param name="seen">See <see cref="QueueMirror"/>. Only that of the first consumer is used.</param>
+    public static QueueBacklog Join(RecipeContext context, QueueLayout layout, Action<IReadOnlyList<string>, bool> seen)
+    {
+        Dictionary<(QueueLayout, TimeProvider), QueueBacklog> open = OfClients.GetOrCreateValue(context.Client);
+        lock (open)
+        {
+            if (!open.TryGetValue((layout, context.Time), out QueueBacklog? backlog))
+                open[(layout, context.Time)] = backlog = new(context, layout, seen);
+            backlog._consumers++;
+            return backlog;
+        }
+    }
+
+    public void Leave(RetrySchedule schedule)
+    {
+        Post(mirror => mirror.Index.Unsubscribe(schedule));
+        Dictionary<(QueueLayout, TimeProvider), QueueBacklog> open = OfClients.GetOrCreateValue(_context.Client);
+        lock (open)
+        {
+            if (--_consumers > 0)
+                return;
+            open.Remove((Layout, _context.Time));
+        }
+
+        // An item that the application keeps must not keep the whole index.
+        _mirror = null;
+        _changes.Dispose();
+        QueueMetrics.SetDepth(Layout.Items, depth: null);
+    }
+
+    /// <summary>Refreshes the view, and reserves the entry that <paramref name="pick"/> returns until <see cref="Return"/>.</summary>
+    public async Task<BacklogEntry?> PickAsync(Func<QueueIndex, BacklogEntry?> pick, CancellationToken cancellationToken)
+    {
+        long arrival = Interlocked.Read(ref _refreshesStarted);
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            // One refresh serves all consumers that were waiting when it started.
+            QueueMirror mirror = _mirror ?? throw new ObjectDisposedException(nameof(IDistributedQueue));
+            if (_latestRefresh <= arrival)
+                await RefreshAsync(mirror, cancellationToken);
+            if (pick(mirror.Index) is not { } entry)
+                return null;
+            (entry.IsInUse, entry.IsUrgent) = (true, false);
+            mirror.Index.Place(entry);
+            return entry;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Return(BacklogEntry entry, bool isCompleted)
+    {
+        Post(mirror => mirror.Return(entry, isCompleted, _changes.IsExact));
+        Signal();
+    }
+
+    public void Post(Action<QueueMirror> change) => _posted.Enqueue(change);
+
+    private void Signal() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
+    private async Task RefreshAsync(QueueMirror mirror, CancellationToken cancellationToken)
+    {
+        // After a failed refresh, the index is incomplete until another one succeeds.
+        _latestRefresh = 0;
+        long refresh = Interlocked.Increment(ref _refreshesStarted);
+
+        // The events of an attempt precede its return. Noted in that order, those of a completed item cost no request.
+        int posted = _posted.Count;
+        IReadOnlyCollection<ZnodePath>? paths = await _changes.TakeAsync(cancellationToken);
+        bool listsAll = paths is null || _context.Time.GetElapsedTime(_listedAt) >= ListingInterval;
+        if (listsAll)
+            _listedAt = _context.Time.GetTimestamp();
+        mirror.Note(listsAll ? null : paths);
+        while (posted-- > 0 && _posted.TryDequeue(out Action<QueueMirror>? change))
+            change(mirror);
+
+        await mirror.RefreshAsync(cancellationToken);
+        _latestRefresh = refresh;
+        HasParents |= mirror.HasSeenRecords;
+        QueueMetrics.SetDepth(Layout.Items, mirror.Index.Entries.Count);
+        if (listsAll)
+            Signal();
+    }
+}
