@@ -26,7 +26,7 @@ public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture(
 
         _ = new RecipeMetrics(factory);
 
-        Assert.Equal(4, histograms.Count);
+        Assert.Equal(5, histograms.Count);
         Assert.All(histograms, static histogram =>
         {
             IReadOnlyList<double> buckets = histogram.Advice?.HistogramBucketBoundaries ?? [];

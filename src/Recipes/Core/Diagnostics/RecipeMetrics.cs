@@ -48,6 +48,8 @@ internal sealed class RecipeMetrics
         _ = Current;
     }
 
+    public QueueMetrics? Queues => Current?.Queues;
+
     private Instruments? Current => _own ?? _shared?.Current;
 
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
@@ -143,6 +145,8 @@ internal sealed class RecipeMetrics
 
         public Counter<long> JobAbandoned { get; } = meter.CreateCounter<long>(
             "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
+
+        public QueueMetrics Queues { get; } = new(meter, Durations);
 
         public Instrument FailingWork { get; } = meter.CreateObservableUpDownCounter(
             "coordination.work.failing",
