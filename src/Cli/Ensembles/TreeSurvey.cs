@@ -23,6 +23,9 @@ internal sealed class TreeSurvey(ICoordinationClient client)
     /// <summary>The znodes of locks and elections, without their values.</summary>
     public List<Znode> Contenders { get; } = [];
 
+    /// <summary>The queues that have attempt records.</summary>
+    public SortedSet<ZnodePath> Queues { get; } = [];
+
     /// <summary>The znodes that have the open ACL under an ancestor with another ACL. Empty unless the walk reads ACLs.</summary>
     public List<(ZnodePath Path, ZnodePath Ancestor)> OpenUnderProtected { get; } = [];
 
@@ -73,6 +76,8 @@ internal sealed class TreeSurvey(ICoordinationClient client)
                     Large.Add(znode);
                 if (QueueRecognition.IsRelevant(znode.Path, znode.Stat))
                     Contenders.Add(new(znode.Path, znode.Data, znode.Stat));
+                if (znode.Stat.NumChildren > 0 && !ApplicationMap.IsSystem(znode.Path) && QueueSearch.QueueOfAttempts(znode.Path) is { } queue)
+                    Queues.Add(queue);
                 if (options.ReadAcl)
                     TrackAcl(znode);
                 await Map.VisitAsync(znode.Path, cancellationToken);

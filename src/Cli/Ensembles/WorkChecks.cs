@@ -5,7 +5,7 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The checks of <c>doctor</c> for elected services, partitions and locks.</summary>
+/// <summary>The checks of <c>doctor</c> for elected services, partitions, queues and locks.</summary>
 internal static class WorkChecks
 {
     public static async Task<List<Finding>> RunAsync(ICoordinationClient client, TreeSurvey tree, CancellationToken cancellationToken)
@@ -36,6 +36,14 @@ internal static class WorkChecks
         findings.AddRange(WorkFindings.Failing(failures, partitioners).Select(ForDoctor));
         findings.AddRange(partitioners
             .SelectMany(static one => (Finding?[])[WorkFindings.CrashLoop(one), WorkFindings.Stuck(one)]).OfType<Finding>().Select(ForDoctor));
+        foreach (QueueStatus queue in await new QueueSurvey(client).ReadAsync(tree.Queues, failingOnly: true, cancellationToken))
+        {
+            if (QueueFindings.Check(queue) is { } failing)
+                findings.Add(ForDoctor(failing) with { Advice = "See 'coordination queues' and the consumers' logs. Fix the cause, or delete the item." });
+            if (QueueFindings.Gap(queue) is { } gap)
+                findings.Add(new(Severity.Note, "skipped", gap, "See 'coordination queues'."));
+        }
+
         findings.AddRange(await LockChecks.RunAsync(client, tree.Contenders, partitioners, cancellationToken));
         findings.AddRange(await DeadlockCheck.RunAsync(client, tree.Contenders, cancellationToken));
         return findings;

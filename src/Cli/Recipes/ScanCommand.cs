@@ -51,6 +51,9 @@ internal abstract class ScanCommand : CliCommand
         return ExitCodes.Success;
     }
 
+    /// <summary>Returns the reader of queues, or null if the command does not show them.</summary>
+    public virtual QueueSurvey? QueuesFor(Invocation call, ICoordinationClient client) => null;
+
     protected abstract Listing List(Invocation call, RecipeReport report);
 
     /// <summary>Lists what has the argument as its name, after it has found nothing as a path. Returns null if the command takes no names.</summary>
@@ -63,7 +66,7 @@ internal abstract class ScanCommand : CliCommand
         using (ProgressLine line = call.Output.Progress("Searching"))
         {
             var progress = new Progress<int>(count => line.Done = count);
-            var options = new RecipeScanOptions { IncludeServices = NeedsServices, IncludeWork = NeedsWork, Progress = progress };
+            var options = new RecipeScanOptions { IncludeServices = NeedsServices, IncludeWork = NeedsWork, Progress = progress, Queues = QueuesFor(call, client) };
             report = await RecipeInspector.ScanAsync(client, root, options, cancellationToken);
         }
 
@@ -80,7 +83,7 @@ internal abstract class ScanCommand : CliCommand
         return report;
     }
 
-    private static bool IsEmpty(RecipeReport report) => report is { Locks: [], Elections: [], Services: [], Work: { Failures: [], Partitioners: [] } };
+    private static bool IsEmpty(RecipeReport report) => report is { Locks: [], Elections: [], Services: [], Queues: [], Work: { Failures: [], Partitioners: [] } };
 
     private static bool MayBeName([NotNullWhen(true)] string? given) => given is [not ('/' or '.'), ..];
 

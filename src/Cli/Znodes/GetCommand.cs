@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Znodes;
 
@@ -36,6 +37,8 @@ internal sealed class GetCommand : CliCommand
         else
         {
             call.Output.Value(znode.Data.Span);
+            if (call.Terminal.IsOutputTerminal && QueueSurvey.Unwrap(znode) is not null)
+                call.Output.Note("This is a queue item. To print its content without the envelope, use 'coordination queues get'.");
 
             // In a shell script's output, add a line break so that the next command's result starts on a new line.
             if (call.InShell && !call.Terminal.IsOutputTerminal && znode.Data.Span is not [.., (byte)'\n'])

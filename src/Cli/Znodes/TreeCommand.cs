@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Znodes;
 
@@ -49,8 +50,14 @@ internal sealed class TreeCommand : CliCommand
         }
     }
 
+    private static string Preview(WalkedZnode znode) => QueueSurvey.Unwrap(new(znode.Path, znode.Data, znode.Stat)) switch
+    {
+        null => SafeText.Preview(znode.Data.Span),
+        var all => $"{SafeText.Preview(all[0].Span)} (queue item{(all.Count > 1 ? $" with {Formats.Count(all.Count, "element")}" : "")})",
+    };
+
     private static string Details(WalkedZnode znode, WalkOptions options) =>
-        (znode.Data.IsEmpty ? "" : $" = {SafeText.Preview(znode.Data.Span)}")
+        (znode.Data.IsEmpty ? "" : $" = {Preview(znode)}")
         + (znode.IsEphemeral ? " (ephemeral)" : "")
         + (znode.IsReadable ? "" : " (access denied)")
         + (znode.Depth == options.MaxDepth && znode.Stat.NumChildren is > 0 and var count

@@ -12,13 +12,14 @@ import { elections, locks } from './locks.js';
 import { login } from './login.js';
 import { overview } from './overview.js';
 import { partitions } from './partitions.js';
+import { queues } from './queues.js';
 import { current, link } from './route.js';
 import { services } from './services.js';
 import { takeToken } from './token.js';
 import { badge, button, empty } from './widgets.js';
 import { search, znodes } from './znodes.js';
 
-const pages = new Map(Object.entries({ overview, locks, elections, partitions, services, jobs, configuration, history, znodes, search, clients, ensemble }));
+const pages = new Map(Object.entries({ overview, locks, elections, partitions, services, jobs, queues, configuration, history, znodes, search, clients, ensemble }));
 const interval = 1000;
 const loadingInterval = 100;
 const staleAfter = 5000;

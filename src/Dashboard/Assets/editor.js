@@ -33,6 +33,15 @@ export const sending = (notes, act) => async ({ currentTarget: sender }) => {
     }
 };
 
+/** Confirms an action that cannot be undone, so that one stray click does not do it. */
+export function ask(name, heading, label, explanation, act) {
+    const notes = h('div', { role: 'alert' });
+    const confirm = sending(notes, () => act().then(() => dialog.close()));
+    const close = button('Close', () => dialog.close());
+    const dialog = openDialog(heading, name, h('p', null, explanation), notes, h('footer', null, close, button(label, confirm, 'danger')));
+    close.focus();
+}
+
 /** Closes the dialog of a write. A rejection or a warning stays on the screen until the viewer closes it. */
 export function finish(dialog, message, { root, revision, rollout, warning }) {
     dialog.close();

@@ -1,7 +1,7 @@
 import { write } from './api.js';
 import { ownerOf } from './applications.js';
 import { h } from './dom.js';
-import { note, openDialog, sending } from './editor.js';
+import { ask, note } from './editor.js';
 import { age, count, duration, exact, text } from './format.js';
 import { link } from './route.js';
 import { badge, button, filter, muted, nothing, pager, processLabel, summary, table, title, toast } from './widgets.js';
@@ -99,22 +99,14 @@ async function send(action, job, done, fields) {
     dispatchEvent(new Event('written'));
 }
 
-const confirmRun = job => ask(job, 'Run', 'Run job', 'This starts one extra run. The schedule does not change.',
+const confirmRun = job => ask(nameOf(job), 'Run', 'Run job', 'This starts one extra run. The schedule does not change.',
     () => send('trigger', job, 'Run requested.'));
 
-const confirmRerun = (job, run) => ask(job, 'Run', 'Run job', ['This runs the occurrence of ', time(run.scheduled), ' again.'],
+const confirmRerun = (job, run) => ask(nameOf(job), 'Run', 'Run job', ['This runs the occurrence of ', time(run.scheduled), ' again.'],
     () => send('rerun', job, 'Run requested.', { scheduled: new Date(run.scheduled).toISOString() }));
 
-const confirmCancel = job => ask(job, 'Stop', 'Stop run',
+const confirmCancel = job => ask(nameOf(job), 'Stop', 'Stop run',
     'This cancels the run in progress, or else the runs that are waiting. The schedule does not change.',
     () => send('cancel', job, 'Cancellation requested.'));
 
-/** Starting or canceling a run cannot be undone, so one stray click must not do it. */
-function ask(job, heading, label, explanation, act) {
-    const notes = h('div', { role: 'alert' });
-    const confirm = sending(notes, () => act().then(() => dialog.close()));
-    const close = button('Close', () => dialog.close());
-    const dialog = openDialog(heading, ownerOf(job.path) ? job.path : job.name, h('p', null, explanation), notes,
-        h('footer', null, close, button(label, confirm, 'danger')));
-    close.focus();
-}
+const nameOf = job => ownerOf(job.path) ? job.path : job.name;

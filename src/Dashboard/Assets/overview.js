@@ -6,7 +6,7 @@ import { badge, muted, table, title } from './widgets.js';
 
 const names = {
     ensemble: 'Ensemble', locks: 'Locks', elections: 'Elections', partitions: 'Partitions', services: 'Services', jobs: 'Jobs',
-    configuration: 'Configuration',
+    queues: 'Queues', configuration: 'Configuration',
 };
 
 export const overview = () => ({

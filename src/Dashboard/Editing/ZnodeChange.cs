@@ -34,7 +34,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
     /// </summary>
     public long? Revision { get; init; }
 
-    /// <summary>Whether the viewer agreed to roll back even though some writes since that revision are missing from the history.</summary>
+    /// <summary>Whether the viewer agreed to roll back although the history misses some writes, or to delete a queue item that is in work.</summary>
     public bool Force { get; init; }
 
     /// <summary>The occurrence of a job to run again, or null.</summary>

@@ -43,6 +43,7 @@ internal sealed class DashboardBackend
             _reads.Clear();
         });
         Jobs = new(Client, options.JobsPath, logger, _reads.Clear);
+        Queues = new(new(applications.Queues), logger, _reads.Clear);
         Holders = new(reader, scans.IsElection, logger, _reads.Clear);
         _views = new(StringComparer.Ordinal)
         {
@@ -54,6 +55,7 @@ internal sealed class DashboardBackend
             ["services"] = recipes.ServicesAsync,
             ["configuration"] = searches.ConfigurationAsync,
             ["jobs"] = new JobViews(applications, options.JobsPath).JobsAsync,
+            ["queues"] = new QueueViews(applications).ReadAsync,
             ["history"] = history.HistoryAsync,
             ["revision"] = history.RevisionAsync,
             ["search"] = searches.SearchAsync,
@@ -70,6 +72,8 @@ internal sealed class DashboardBackend
 
     public JobEditor Jobs { get; }
 
+    public QueueEditor Queues { get; }
+
     public HolderActions Holders { get; }
 
     /// <returns>The latest result, or null while the first read is still running.</returns>
@@ -78,9 +82,9 @@ internal sealed class DashboardBackend
         if (!_views.TryGetValue(request.View, out var view))
             throw new RequestRejectedException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
-        // Cache the expensive views for longer: "ensemble" and "clients" connect to every server, "jobs" reads every job, and "history"
-        // reads the whole configuration to detect writes that are missing from the history.
-        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "clients" or "history" or "jobs" ? 800 : 80);
+        // Cache the expensive views for longer: "ensemble" and "clients" connect to every server, "jobs" reads every job, "queues" lists
+        // every item, and "history" reads the whole configuration to detect writes that are missing from the history.
+        var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "clients" or "history" or "jobs" or "queues" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }
 

@@ -51,6 +51,8 @@ internal sealed class DashboardEndpoints
         group.MapPost("/api/jobs/resume", Write(static (backend, change, token) => backend.Jobs.ResumeAsync(change, token)));
         group.MapPost("/api/jobs/cancel", Write(static (backend, change, token) => backend.Jobs.CancelAsync(change, token)));
         group.MapPost("/api/jobs/rerun", Write(static (backend, change, token) => backend.Jobs.RerunAsync(change, token)));
+        group.MapPost("/api/queues/retry", Write(static (backend, change, token) => backend.Queues.RetryAsync(change, token)));
+        group.MapPost("/api/queues/delete", Write(static (backend, change, token) => backend.Queues.DeleteAsync(change, token)));
     }
 
     private static async Task SendAsync(HttpContext context, Action<Utf8JsonWriter> write)

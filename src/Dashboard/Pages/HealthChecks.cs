@@ -106,6 +106,17 @@ internal sealed class HealthChecks(
         return new(summary, [.. list.Jobs.Select(RecipeFindings.Check).OfType<Finding>()], scan.IsComplete, Gaps(scan)) { Error = list.Error };
     }
 
+    public async Task<AreaHealth?> QueuesAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        if (await applications.FindQueuesAsync(root, cancellationToken) is not { } scan)
+            return null;
+
+        List<QueueStatus> all = await applications.Queues.ReadAsync(scan.Items, failingOnly: true, cancellationToken);
+        string summary = $"{Count(all.Count, "queue")}, {Count(all.Sum(static queue => queue.Failing.Count), "failing item")}";
+        string? gap = Gaps(scan) ?? all.Select(QueueFindings.Gap).OfType<string>().FirstOrDefault();
+        return new(summary, [.. all.Select(QueueFindings.Check).OfType<Finding>()], scan.IsComplete, gap);
+    }
+
     public async Task<AreaHealth?> ConfigurationAsync(ZnodePath root, CancellationToken cancellationToken) =>
         await _rollouts.GetOrAdd(root, idle => new RolloutScan(client, root, applications).Start(work, idle)).GetAsync(cancellationToken) is { } scan
             ? new(

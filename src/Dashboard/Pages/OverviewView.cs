@@ -23,6 +23,7 @@ internal sealed class OverviewView(ICoordinationClient client, HealthChecks chec
             ReadAsync("partitions", root, checks.PartitionsAsync),
             ReadAsync("services", root, checks.ServicesAsync),
             ReadAsync("jobs", root, checks.JobsAsync),
+            ReadAsync("queues", root, checks.QueuesAsync),
             ReadAsync("configuration", root, checks.ConfigurationAsync))),
     };
 

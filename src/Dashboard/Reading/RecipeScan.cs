@@ -74,7 +74,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         // The walk finds only existing znodes, so reread the indexed ones to detect deletions that raised no event.
         await RefreshAsync([.. index.Znodes.Select(static znode => znode.Path)], cancellationToken);
         index.IsTruncated &= index.IsFull;
-        var walk = new TreeWalk(reader, root, Limit) { SkipsSystem = true };
+        var walk = new TreeWalk(reader, root, Limit) { SkipsSystem = true, SkipsItems = true };
         await foreach (List<Znode> batch in walk.RunAsync(cancellationToken))
         {
             await StoreAsync(batch, cancellationToken);

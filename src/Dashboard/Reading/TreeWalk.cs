@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -21,6 +22,12 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     /// <summary>Whether to ignore unreadable znodes under <c>/zookeeper</c>, which cannot hide anything of an application.</summary>
     public bool SkipsSystem { get; init; }
 
+    /// <summary>Whether to leave out the items and attempt records of queues.</summary>
+    public bool SkipsItems { get; init; }
+
+    /// <summary>The queues found so far. It is complete only with <see cref="SkipsItems"/>.</summary>
+    public ImmutableSortedSet<ZnodePath> Queues { get; private set; } = [];
+
     public int Visited { get; private set; }
 
     public SkippedZnodes Skipped { get; private set; } = SkippedZnodes.None;
@@ -34,7 +41,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     /// <summary>Returns the znodes in batches, without their data.</summary>
     public async IAsyncEnumerable<List<Znode>> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (_roots.Count > 0 || (_parents.TryPeek(out _, out int fewest) && fewest <= _remaining))
+        while (_roots.Count > 0 || (_parents.TryPeek(out _, out int fewest) && MayList(fewest)))
         {
             while (_roots.TryDequeue(out ZnodePath next))
                 yield return await VisitAsync([next], cancellationToken);
@@ -42,7 +49,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
             List<(ZnodePath Parent, Task<IReadOnlyList<string>?> Names)> round = [];
             for (int names = 0; round.Count < ZnodeReader.BatchSize && _parents.TryPeek(out ZnodePath parent, out int children); names += children)
             {
-                if ((round.Count > 0 && names + children > NamesPerRound) || children > _remaining)
+                if ((round.Count > 0 && names + children > NamesPerRound) || !MayList(children))
                     break;
                 _remaining -= children;
                 round.Add((_parents.Dequeue(), reader.ListAsync(parent, children, cancellationToken)));
@@ -51,6 +58,10 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
             IReadOnlyList<string>?[] lists = await Task.WhenAll(round.Select(static listing => listing.Names));
             foreach ((ZnodePath unlisted, _) in round.Where((_, i) => lists[i] is null))
                 await SkipAsync(unlisted, cancellationToken);
+            for (int i = 0; SkipsItems && i < lists.Length; i++)
+                lists[i] = await WithoutItemsAsync(round[i].Parent, lists[i] ?? [], cancellationToken);
+            if (_remaining < 0 && lists.Length > 0)
+                lists[^1] = [];
             IEnumerable<ZnodePath> paths = round.SelectMany((listing, i) => Children(listing.Parent, lists[i] ?? []));
             foreach (ZnodePath[] batch in paths.Chunk(ZnodeReader.BatchSize))
             {
@@ -60,7 +71,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
         }
 
         Unfinished = null;
-        IsTruncated = _parents.Count > 0;
+        IsTruncated = _parents.Count > 0 || _remaining < 0;
     }
 
     /// <summary>Returns the children's paths. It skips names that another server implementation allows but this client rejects.</summary>
@@ -74,6 +85,9 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
         }
     }
 
+    /// <summary>Items do not count against the limit, and only its list shows that a parent is a queue.</summary>
+    private bool MayList(int children) => children <= _remaining || (SkipsItems && _remaining >= 0);
+
     private async Task<List<Znode>> VisitAsync(ZnodePath[] paths, CancellationToken cancellationToken)
     {
         List<Znode> znodes = await reader.StatAsync(paths, cancellationToken);
@@ -84,9 +98,19 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
                 await SkipAsync(znode.Path, cancellationToken);
             else if (znode.Stat.NumChildren > 0)
                 _parents.Enqueue(znode.Path, znode.Stat.NumChildren);
+            else if (QueueSearch.IsEmptyQueue(znode.Path, znode.Stat))
+                Queues = Queues.Add(znode.Path);
         }
 
         return znodes;
+    }
+
+    private async Task<IReadOnlyList<string>> WithoutItemsAsync(ZnodePath parent, IReadOnlyList<string> names, CancellationToken cancellationToken)
+    {
+        (bool isQueue, IReadOnlyList<string> others) = await QueueSearch.ExamineAsync(reader.Client, parent, names, cancellationToken);
+        Queues = isQueue ? Queues.Add(parent) : Queues;
+        _remaining = (int)Math.Min(limit - 1, (long)_remaining + names.Count - others.Count);
+        return others;
     }
 
     /// <summary>Records a znode that cannot be listed. The walk continues at the registered applications under it.</summary>

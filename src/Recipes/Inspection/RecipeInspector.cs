@@ -58,6 +58,8 @@ public static class RecipeInspector
         var scan = new RecipeScan(client, options ?? new());
         await scan.RunAsync(root, cancellationToken);
         RecipeReport report = Recognize(scan.Relevant) with { Skipped = [.. scan.Skipped.Order()] };
+        if (options?.Queues is { } queues)
+            report = report with { Queues = await queues.ReadAsync(scan.Queues.Order(), failingOnly: false, cancellationToken) };
         if (options is not { IncludeWork: true })
             return report;
 

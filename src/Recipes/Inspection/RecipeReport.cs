@@ -19,6 +19,8 @@ public sealed record RecipeReport
 
     /// <summary>Gets the znodes that a scan had no permission to read. Under them, only registered applications were scanned.</summary>
     public IReadOnlyList<ZnodePath> Skipped { get; init; } = [];
+
+    internal IReadOnlyList<QueueStatus> Queues { get; init; } = [];
 }
 
 /// <summary>Describes a service in the layout of Curator's service discovery and Spring Cloud Zookeeper.</summary>

@@ -13,6 +13,8 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
 
     public List<ZnodePath> Skipped { get; } = [];
 
+    public List<ZnodePath> Queues { get; } = [];
+
     public async Task RunAsync(ZnodePath root, CancellationToken cancellationToken)
     {
         Stack<ZnodePath> pending = new([root]);
@@ -47,6 +49,8 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
                 scanned++;
                 if (visit.Znode is { } znode)
                     Relevant.Add(znode);
+                if (visit.IsQueue)
+                    Queues.Add(visit.Path);
                 if (visit.IsDenied)
                 {
                     Skipped.Add(visit.Path);
@@ -69,7 +73,10 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
             bool isWanted = QueueRecognition.IsRelevant(path, children.Stat) || IsWork(new(path, ReadOnlyMemory<byte>.Empty, children.Stat))
                 || (options.IncludeServices && children.Stat is { NumChildren: 0, DataLength: > 0 });
             Znode? znode = isWanted ? await client.TryGetAsync(path, cancellationToken) : null;
-            return new(path, children.Names, znode is not null && (RecipeInspector.IsRelevant(znode) || IsWork(znode)) ? znode : null);
+            (bool isQueue, IReadOnlyList<string> others) = await QueueSearch.ExamineAsync(client, path, children.Names, cancellationToken);
+            return new(
+                path, others, znode is not null && (RecipeInspector.IsRelevant(znode) || IsWork(znode)) ? znode : null,
+                IsQueue: isQueue || QueueSearch.IsEmptyQueue(path, children.Stat));
         }
         catch (ZnodeNotFoundException)
         {
@@ -99,5 +106,5 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         }
     }
 
-    private sealed record Visit(ZnodePath Path, IReadOnlyList<string> Children, Znode? Znode = null, bool IsDenied = false);
+    private sealed record Visit(ZnodePath Path, IReadOnlyList<string> Children, Znode? Znode = null, bool IsDenied = false, bool IsQueue = false);
 }

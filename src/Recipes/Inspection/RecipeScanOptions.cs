@@ -17,4 +17,7 @@ public sealed record RecipeScanOptions
 
     /// <summary>Gets an object that receives the number of znodes scanned so far.</summary>
     public IProgress<int>? Progress { get; init; }
+
+    /// <summary>Reads the queues that the scan finds, or is null to leave them out.</summary>
+    internal QueueSurvey? Queues { get; init; }
 }

@@ -11,7 +11,7 @@ public sealed class MissingChrootTests
     private static readonly string[] Readers =
     [
         "leaders --failing", "leaders --failing --json", "leaders", "leaders /leaders", "locks", "locks --json", "partitions", "partitions --all",
-        "partitions 17", "services", "jobs", "jobs show report", "handover /leaders/main", "break-lock /locks/job", "ls", "tree", "du /",
+        "partitions 17", "services", "queues", "jobs", "jobs show report", "handover /leaders/main", "break-lock /locks/job", "ls", "tree", "du /",
         "get /", "stat /", "acl /", "export /", "quota list", "config get", "config history", "config status",
     ];
 

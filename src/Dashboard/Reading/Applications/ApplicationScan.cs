@@ -12,10 +12,14 @@ namespace Coordination.Dashboard;
 internal sealed class ApplicationScan(ZnodeReader reader, ZnodePath root, CoordinationDashboardOptions options) : Scan<ZnodePath>
 {
     private volatile ZnodePath[] _jobParents = [];
+    private volatile ImmutableSortedSet<ZnodePath> _queues = [];
     private volatile IReadOnlyList<RegisteredApplication> _registered = [];
 
     /// <summary>The parents of the jobs. The list is at least as new as the last state that the scan has returned.</summary>
     public IReadOnlyList<ZnodePath> JobParents => _jobParents;
+
+    /// <summary>The queues, which are as new as <see cref="JobParents"/>.</summary>
+    public ImmutableSortedSet<ZnodePath> Queues => _queues;
 
     public bool HasRegistered => _registered.Count > 0;
 
@@ -39,7 +43,7 @@ internal sealed class ApplicationScan(ZnodeReader reader, ZnodePath root, Coordi
         foreach (ZnodePath chroot in survey.GetRootsUnder(root).Append(root))
             map.AddChroot(chroot);
 
-        var walk = new TreeWalk(reader, root, options.ServiceSearchLimit) { SkipsSystem = true };
+        var walk = new TreeWalk(reader, root, options.ServiceSearchLimit) { SkipsSystem = true, SkipsItems = true };
         await foreach (List<Znode> batch in walk.RunAsync(cancellationToken))
         {
             foreach (Znode znode in batch)
@@ -54,6 +58,7 @@ internal sealed class ApplicationScan(ZnodeReader reader, ZnodePath root, Coordi
     private void Publish(ApplicationMap map, TreeWalk walk, bool isComplete)
     {
         _jobParents = [.. map.JobParents];
+        _queues = walk.Queues;
         Publish(new(map.Chroots.ToImmutableSortedSet(), walk.Visited, walk.Skipped, isComplete, walk.IsTruncated));
     }
 }

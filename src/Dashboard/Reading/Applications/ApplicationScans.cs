@@ -1,16 +1,24 @@
 using System.Text.Json.Nodes;
 using Coordination.Protocol;
 using Coordination.Recipes.Doctor;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The scans for chroots, which the application selector, the jobs and the rollout status share.</summary>
+/// <summary>The scans for chroots, which the application selector, the jobs, the queues and the rollout status share.</summary>
 internal sealed class ApplicationScans(ZnodeReader reader, BackgroundWork work, CoordinationDashboardOptions options)
 {
     /// <summary>How many applications can be viewed at the same time before their scans replace each other.</summary>
     public const int MaxViewed = 32;
 
     private readonly IdleCache<ApplicationScan> _scans = new(work, MaxViewed);
+
+    public QueueSurvey Queues { get; } = new(reader.Client)
+    {
+        ListAsync = async (path, token) => await reader.StatAsync(path, token) is not { } znode ? []
+            : await reader.ListAsync(path, znode.Stat.NumChildren, token)
+                ?? throw new InvalidDataException($"The dashboard may not list {path}, or the list may exceed the client's MaxReplySize."),
+    };
 
     public ApplicationScan Under(ZnodePath root) =>
         _scans.GetOrAdd(root, idle => (ApplicationScan)new ApplicationScan(reader, root, options).Start(work, idle));
@@ -23,6 +31,14 @@ internal sealed class ApplicationScans(ZnodeReader reader, BackgroundWork work, 
         return await scan.GetAsync(cancellationToken) is { } state
             ? (await JobList.ReadAsync(reader.Client, scan.JobParents, cancellationToken), state)
             : null;
+    }
+
+    /// <returns>The paths of the queues, or null if there is no result yet.</returns>
+    public async Task<ScanState<ZnodePath>?> FindQueuesAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        await reader.RequireRootAsync(root, cancellationToken);
+        ApplicationScan scan = Under(root);
+        return await scan.GetAsync(cancellationToken) is { } state ? state with { Items = scan.Queues } : null;
     }
 
     /// <summary>Builds the view that fills the application selector.</summary>

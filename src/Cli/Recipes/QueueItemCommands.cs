@@ -1,0 +1,94 @@
+using System.CommandLine;
+using Coordination.Cli.Applications;
+using Coordination.Cli.Znodes;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes.Inspection;
+
+namespace Coordination.Cli.Recipes;
+
+/// <summary>The base class of the commands for one queue item.</summary>
+internal abstract class QueueItemCommand : CliCommand
+{
+    private readonly Argument<string> _item = new("item") { Description = "The item's path, as 'coordination queues' shows it." };
+    private readonly QueuesCommand _group;
+
+    protected QueueItemCommand(QueuesCommand group, string name, string description)
+        : base(name, description, $"coordination queues {name} /queues/mails/queue-0000000042")
+    {
+        _group = group;
+        Add(_item);
+    }
+
+    public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
+    {
+        ZnodePath path = call.ResolvePath(call.Get(_item));
+        if (!QueueSearch.IsItem(path.Name))
+            throw CliException.Usage($"{path} is not the path of a queue item. To list the items of a queue, run 'coordination ls QUEUE'.");
+
+        var actions = new QueueActions(_group.QueuesFor(call, await call.ConnectAsync(cancellationToken)));
+        try
+        {
+            await RunAsync(call, actions, await actions.FindAsync(path, czxid: null, cancellationToken), cancellationToken);
+            return ExitCodes.Success;
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.NoNode)
+        {
+            throw new CliException(ExitCodes.NotFound, await MissingPath.AddOwnersAsync(call, e.Message, path, cancellationToken), e);
+        }
+    }
+
+    protected abstract Task RunAsync(Invocation call, QueueActions actions, QueueItemStatus item, CancellationToken cancellationToken);
+}
+
+internal sealed class QueueGetCommand(QueuesCommand group) : QueueItemCommand(group, "get", "Print the content of an item.")
+{
+    public override string Remarks => "A pipe or file receives the exact bytes that the producer put. The item's state goes to standard error.";
+
+    protected override async Task RunAsync(Invocation call, QueueActions actions, QueueItemStatus item, CancellationToken cancellationToken)
+    {
+        CoordinationClient client = await call.ConnectAsync(cancellationToken);
+        Znode znode = await client.TryGetAsync(item.Path, cancellationToken) ?? throw new ZnodeNotFoundException(item.Path);
+        IReadOnlyList<ReadOnlyMemory<byte>> elements = QueueSurvey.Unwrap(znode) ?? [znode.Data];
+        if (call.Json)
+        {
+            call.Output.Json(new { Item = QueuesCommand.Json(item), Elements = elements.Select(new ZnodeJson(item.Path.Value).WithValue) });
+            return;
+        }
+
+        call.Output.Note(QueuesCommand.Describe(item));
+        if (elements.Count > 1)
+            call.Output.Note($"The item has {Formats.Count(elements.Count, "element")}. To get them separately, pass --json.");
+        foreach (ReadOnlyMemory<byte> element in elements)
+            call.Output.Value(element.Span);
+    }
+}
+
+internal sealed class QueueRetryCommand(QueuesCommand group) : QueueItemCommand(group, "retry", "End the delay of a failing item.")
+{
+    protected override async Task RunAsync(Invocation call, QueueActions actions, QueueItemStatus item, CancellationToken cancellationToken) =>
+        call.Output.Result(new { item.Path, item.Consumer }, await actions.RetryAsync(item, cancellationToken));
+}
+
+internal sealed class QueueDeleteCommand : QueueItemCommand
+{
+    private readonly Option<bool> _force = ZnodeOptions.Flag("--force", "With --yes, delete the item even if a consumer is working on it.");
+
+    public QueueDeleteCommand(QueuesCommand group)
+        : base(group, "delete", "Delete an item.")
+    {
+        Add(_force);
+        AddYesOption();
+    }
+
+    protected override async Task RunAsync(Invocation call, QueueActions actions, QueueItemStatus item, CancellationToken cancellationToken)
+    {
+        string warning = SafeText.Line(QueueActions.DeleteWarning(item));
+        if (item.Consumer is not null && call.Get(Yes!) && !call.Get(_force))
+            throw new CliException(ExitCodes.Conflict, $"{warning} Nothing was changed. To delete it anyway, add --force.");
+
+        await call.ConfirmConsequencesAsync([warning], $"Delete {item.Path}?", cancellationToken);
+        string message = await actions.DeleteAsync(item, force: item.Consumer is not null || call.Get(_force), cancellationToken);
+        call.Output.Result(new { item.Path, Message = message }, message);
+    }
+}
