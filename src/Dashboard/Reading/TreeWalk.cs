@@ -46,22 +46,21 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
             while (_roots.TryDequeue(out ZnodePath next))
                 yield return await VisitAsync([next], cancellationToken);
 
-            List<(ZnodePath Parent, Task<IReadOnlyList<string>?> Names)> round = [];
+            List<(ZnodePath Parent, int Children, Task<IReadOnlyList<string>?> Names)> round = [];
             for (int names = 0; round.Count < ZnodeReader.BatchSize && _parents.TryPeek(out ZnodePath parent, out int children); names += children)
             {
                 if ((round.Count > 0 && names + children > NamesPerRound) || !MayList(children))
                     break;
                 _remaining -= children;
-                round.Add((_parents.Dequeue(), reader.ListAsync(parent, children, cancellationToken)));
+                round.Add((_parents.Dequeue(), children, reader.ListAsync(parent, children, cancellationToken)));
             }
 
             IReadOnlyList<string>?[] lists = await Task.WhenAll(round.Select(static listing => listing.Names));
-            foreach ((ZnodePath unlisted, _) in round.Where((_, i) => lists[i] is null))
+            foreach ((ZnodePath unlisted, _, _) in round.Where((_, i) => lists[i] is null))
                 await SkipAsync(unlisted, cancellationToken);
+            _remaining += SkipsItems ? round.Sum(static listing => listing.Children) : 0;
             for (int i = 0; SkipsItems && i < lists.Length; i++)
                 lists[i] = await WithoutItemsAsync(round[i].Parent, lists[i] ?? [], cancellationToken);
-            if (_remaining < 0 && lists.Length > 0)
-                lists[^1] = [];
             IEnumerable<ZnodePath> paths = round.SelectMany((listing, i) => Children(listing.Parent, lists[i] ?? []));
             foreach (ZnodePath[] batch in paths.Chunk(ZnodeReader.BatchSize))
             {
@@ -71,7 +70,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
         }
 
         Unfinished = null;
-        IsTruncated = _parents.Count > 0 || _remaining < 0;
+        IsTruncated |= _parents.Count > 0;
     }
 
     /// <summary>Returns the children's paths. It skips names that another server implementation allows but this client rejects.</summary>
@@ -86,7 +85,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     }
 
     /// <summary>Items do not count against the limit, and only its list shows that a parent is a queue.</summary>
-    private bool MayList(int children) => children <= _remaining || (SkipsItems && _remaining >= 0);
+    private bool MayList(int children) => children <= _remaining || (SkipsItems && !IsTruncated && _remaining >= 0);
 
     private async Task<List<Znode>> VisitAsync(ZnodePath[] paths, CancellationToken cancellationToken)
     {
@@ -105,11 +104,14 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
         return znodes;
     }
 
+    /// <summary>Returns the children to visit. It returns none if they exceed the limit.</summary>
     private async Task<IReadOnlyList<string>> WithoutItemsAsync(ZnodePath parent, IReadOnlyList<string> names, CancellationToken cancellationToken)
     {
         (bool isQueue, IReadOnlyList<string> others) = await QueueSearch.ExamineAsync(reader.Client, parent, names, cancellationToken);
         Queues = isQueue ? Queues.Add(parent) : Queues;
-        _remaining = (int)Math.Min(limit - 1, (long)_remaining + names.Count - others.Count);
+        IsTruncated |= others.Count > _remaining;
+        others = others.Count > _remaining ? [] : others;
+        _remaining -= others.Count;
         return others;
     }
 

@@ -82,7 +82,7 @@ public sealed class ShopTourTests(Chromium chromium)
         await window.Page.SetViewportSizeAsync(390, 800);
         await window.AssertFitsAsync();
         await SaveAsync(window.Page, $"{name}-phone", ColorScheme.Dark);
-        await window.Page.SetViewportSizeAsync(1180, name is "znodes" or "overview" ? 490 : 620);
+        await window.Page.SetViewportSizeAsync(1180, name is "znodes" ? 490 : name is "overview" ? 660 : 620);
         await window.AssertFitsAsync();
         await SaveAsync(window.Page, name, name is "ensemble" ? ColorScheme.Dark : ColorScheme.Light);
     }
