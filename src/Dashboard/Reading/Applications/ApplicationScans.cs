@@ -17,7 +17,7 @@ internal sealed class ApplicationScans(ZnodeReader reader, BackgroundWork work, 
     {
         ListAsync = async (path, token) => await reader.StatAsync(path, token) is not { } znode ? []
             : await reader.ListAsync(path, znode.Stat.NumChildren, token)
-                ?? throw new InvalidDataException($"The dashboard may not list {path}, or the list may exceed the client's MaxReplySize."),
+                ?? throw new InvalidDataException(OneLine($"The dashboard may not list {path}, or the list may exceed the client's MaxReplySize.")),
     };
 
     public ApplicationScan Under(ZnodePath root) =>
