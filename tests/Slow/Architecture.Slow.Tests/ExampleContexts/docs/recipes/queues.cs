@@ -5,3 +5,11 @@ static class ExampleContext
     public static Task SendAsync(ReadOnlyMemory<byte> mail, CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task RebuildIndexAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }
+
+sealed record OutboxRow(long Id, byte[] Mail);
+
+sealed class Outbox
+{
+    public Task<OutboxRow[]> ReadAsync(CancellationToken cancellationToken) => Task.FromResult<OutboxRow[]>([]);
+    public Task DeleteAsync(long id, CancellationToken cancellationToken) => Task.CompletedTask;
+}
