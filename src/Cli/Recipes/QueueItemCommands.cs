@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Coordination.Cli.Applications;
-using Coordination.Cli.Znodes;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;

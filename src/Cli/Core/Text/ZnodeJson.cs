@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Coordination.Protocol;
 
-namespace Coordination.Cli.Znodes;
+namespace Coordination.Cli;
 
 /// <summary>A znode in JSON output. Text data is in <see cref="Value"/>, and binary data in <see cref="Base64"/>.</summary>
 internal sealed record ZnodeJson(string Path)
