@@ -28,6 +28,11 @@ public sealed class LateListenerTests() : RecipeContract(new EmbeddedFixture())
     {
         await using WorkInstance instance = await WorkInstance.StartAsync(_one, "web-1");
         await UntilFailingAsync(11);
+        IDistributedQueue queue = _one.CreateQueue("/mails");
+        await queue.PutAsync(new byte[1], Cancellation);
+        await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync(Cancellation).GetAsyncEnumerator(Cancellation);
+        Assert.True(await items.MoveNextAsync());
+        await using IQueueItem item = items.Current;
 
         var listener = LateListener.Collect();
 
