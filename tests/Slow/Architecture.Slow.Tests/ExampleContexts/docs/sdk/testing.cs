@@ -1,12 +1,5 @@
-global using NSubstitute;
-
 // A stub for the class in Microsoft.Extensions.TimeProvider.Testing.
-sealed class FakeTimeProvider : TimeProvider
-{
-    public void Advance(TimeSpan time)
-    {
-    }
-}
+sealed class FakeTimeProvider : TimeProvider;
 
 // Stubs for the class in Microsoft.AspNetCore.Mvc.Testing and for the application under test.
 sealed class WebApplicationFactory<TEntryPoint> : IAsyncDisposable
