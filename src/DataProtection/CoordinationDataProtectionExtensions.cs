@@ -31,12 +31,15 @@ public static class CoordinationDataProtectionExtensions
     /// <c>SetApplicationName</c>, it keeps the cookies valid that an instance in the same folder issued without a name.
     /// </param>
     /// <returns>The same builder, so that calls can be chained.</returns>
-    /// <exception cref="ArgumentException">The name is empty, or is a znode path while <paramref name="path"/> is also set.</exception>
+    /// <exception cref="ArgumentException">The name is null or white space, or is a znode path while <paramref name="path"/> is also set.</exception>
     public static ICoordinationBuilder PersistDataProtectionKeys(
-        this ICoordinationBuilder builder, string path = DefaultPath, string? applicationName = null)
+        this ICoordinationBuilder builder, string path = DefaultPath, string applicationName = "")
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (applicationName is not null)
+
+        // Null is not the default, because it is what a missing setting gives.
+        ArgumentNullException.ThrowIfNull(applicationName);
+        if (applicationName.Length > 0)
             CheckName(applicationName, path);
         ZnodePath keys = path;
         object? key = builder.ServiceKey;
@@ -53,7 +56,7 @@ public static class CoordinationDataProtectionExtensions
         if (BuildTool.Current is not null)
             builder.Services.AddDataProtection().DisableAutomaticKeyGeneration();
         ReloadForUnknownKeys(builder.Services);
-        if (applicationName is not null)
+        if (applicationName.Length > 0)
             ApplicationName.Set(builder.Services, applicationName);
         return builder;
     }

@@ -22,6 +22,10 @@ public sealed class DataProtectionTests
     }
 
     [Fact]
+    public void A_name_from_a_missing_setting_is_refused() => Assert.Throws<ArgumentNullException>(
+        "applicationName", static () => new ServiceCollection().AddCoordination("127.0.0.1:1").PersistDataProtectionKeys(applicationName: null!));
+
+    [Fact]
     public async Task Data_protection_without_a_reachable_server_fails_and_names_the_address()
     {
         var services = new ServiceCollection();
