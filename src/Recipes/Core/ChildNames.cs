@@ -20,4 +20,17 @@ internal static class ChildNames
             return [];
         }
     }
+
+    /// <summary>Returns null if the znode is missing, and zeros if the client may not read it.</summary>
+    public static async Task<ZnodeStat?> StatOrZerosAsync(this ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.ExistsAsync(path, cancellationToken);
+        }
+        catch (AccessDeniedException)
+        {
+            return default(ZnodeStat);
+        }
+    }
 }

@@ -8,8 +8,6 @@ internal static class QueueSearch
 {
     public const string NotListed = "An empty queue is listed only if it has had an item, and its parent is named 'queues'.";
 
-    private const string AttemptsSuffix = "-attempts";
-
     public static bool IsItem(string name) => QueueItemName.IsItem(QueueKind.Fifo, name) || QueueItemName.IsItem(QueueKind.Simple, name);
 
     /// <summary>Nothing marks a queue without items. Its znode has data, unlike the parents of its locks and attempt records.</summary>
@@ -18,8 +16,8 @@ internal static class QueueSearch
 
     /// <summary>Returns the queue whose attempt records a znode would hold, judging only by its name.</summary>
     public static ZnodePath? QueueOfAttempts(ZnodePath path) =>
-        path.Value.EndsWith(AttemptsSuffix, StringComparison.Ordinal)
-        && ZnodePath.TryParse(path.Value[..^AttemptsSuffix.Length], provider: null, out ZnodePath queue) ? queue : default(ZnodePath?);
+        path.Value.EndsWith(AttemptRecord.DirectorySuffix, StringComparison.Ordinal)
+        && ZnodePath.TryParse(path.Value[..^AttemptRecord.DirectorySuffix.Length], provider: null, out ZnodePath queue) ? queue : default(ZnodePath?);
 
     /// <summary>Determines whether a znode is a queue, with at most two requests.</summary>
     /// <returns>The answer, and the children that are neither items nor attempt records.</returns>
@@ -32,22 +30,9 @@ internal static class QueueSearch
             return (false, children);
 
         // An item's lock has the item's name, and so can the parent of a mutex. Only a simple queue has items without data.
-        bool isQueue = await StatAsync(client, path / sample, cancellationToken) is { Czxid: not 0 } stat
+        bool isQueue = await client.StatOrZerosAsync(path / sample, cancellationToken) is { Czxid: not 0 } stat
             ? stat is { EphemeralOwner: 0, NumChildren: 0 } && (stat.DataLength > 0 || QueueItemName.IsItem(QueueKind.Simple, sample))
-            : await StatAsync(client, path, cancellationToken) is { DataLength: > 0 };
+            : await client.StatOrZerosAsync(path, cancellationToken) is { DataLength: > 0 };
         return (isQueue, isQueue ? [.. children.Where(static name => !IsItem(name))] : children);
-    }
-
-    /// <summary>Returns null if the znode is missing, and zeros if the client may not read it.</summary>
-    public static async Task<ZnodeStat?> StatAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.ExistsAsync(path, cancellationToken);
-        }
-        catch (AccessDeniedException)
-        {
-            return default(ZnodeStat);
-        }
     }
 }

@@ -50,7 +50,7 @@ internal sealed class QueueSurvey(ICoordinationClient client)
 
     /// <summary>Returns null if the znode is missing or is no item.</summary>
     public async Task<QueueItemStatus?> ReadItemAsync(ZnodePath path, CancellationToken cancellationToken) =>
-        QueueSearch.IsItem(path.Name) && await QueueSearch.StatAsync(client, path, cancellationToken) is { EphemeralOwner: 0 } stat
+        QueueSearch.IsItem(path.Name) && await client.StatOrZerosAsync(path, cancellationToken) is { EphemeralOwner: 0 } stat
             ? await ReadAttemptsAsync(path, stat, cancellationToken)
             : null;
 
@@ -112,7 +112,7 @@ internal sealed class QueueSurvey(ICoordinationClient client)
             // Consumers may have completed the first items since the listing, so go on in growing steps.
             ZnodeStat? oldest = null;
             for (int i = 0; oldest is not { Czxid: not 0 } && i < names.Length; i = (2 * i) + 1)
-                oldest = await QueueSearch.StatAsync(client, queue / names[i], cancellationToken);
+                oldest = await client.StatOrZerosAsync(queue / names[i], cancellationToken);
             return status with
             {
                 Names = names,

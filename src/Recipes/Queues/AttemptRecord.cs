@@ -15,7 +15,7 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed record AttemptRecord
 {
-    private const string DirectorySuffix = "-attempts";
+    public const string DirectorySuffix = "-attempts";
 
     // With the prefix, a record is never taken for an item, even if a queue has the directory's name.
     private const string Prefix = "of-";

@@ -154,7 +154,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
         if (hasCrashed)
         {
             context.Logger.QueueItemCrashed(backlog.Layout.Items / entry.Name, record.Crashes, wait);
-            context.Metrics.Queues?.Crashed(backlog.Layout.Items);
+            context.Metrics.QueueItemCrashed(backlog.Layout.Items);
         }
 
         return wait;

@@ -73,7 +73,7 @@ internal sealed class ItemClaim(RecipeContext context, QueueBacklog backlog, Bac
     /// <returns>The session that owns the new lock, or null if none was created.</returns>
     private async Task<long?> CreateLockAsync(byte[] mark, CancellationToken cancellationToken)
     {
-        if (_attempt.StartsWithLock && backlog.HasParents)
+        if (_attempt.StartsWithLock)
         {
             // The read follows the transaction without waiting for it, so a healthy item is taken in one round trip.
             long session = context.Client.Session.Id;
@@ -117,7 +117,6 @@ internal sealed class ItemClaim(RecipeContext context, QueueBacklog backlog, Bac
 
         entry.Zxids = (znode.Stat.Czxid, znode.Stat.Mzxid);
         TimeSpan wait = _lockedAt is { } lockedAt ? await _attempt.StartAsync(znode.Stat, lockedAt, cancellationToken) : TimeSpan.Zero;
-        backlog.HasParents |= _attempt.HasRecord;
         if (wait > TimeSpan.Zero)
         {
             entry.NotBefore = context.Time.GetTimestamp() + (long)((wait < Recheck ? wait : Recheck).TotalSeconds * context.Time.TimestampFrequency);

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// The ephemeral znode that locks a queue item. The next consumer's lock has the same name, so the znode's existence does not prove
 /// ownership. The client therefore deletes it only in the session that created it. If that session ends, the server deletes it.
 /// </summary>
-internal sealed class ItemLock : IAsyncDisposable
+internal sealed class ItemLock
 {
     private readonly RecipeContext _context;
     private readonly byte[] _mark;
@@ -157,8 +157,6 @@ internal sealed class ItemLock : IAsyncDisposable
         lock (_gate)
             return _release ??= ReleaseOnceAsync(isDeleted);
     }
-
-    public ValueTask DisposeAsync() => new(ReleaseAsync());
 
     private async Task ReleaseOnceAsync(bool isDeleted)
     {

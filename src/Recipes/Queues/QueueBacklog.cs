@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -15,8 +13,6 @@ internal sealed class QueueBacklog
 {
     /// <summary>How often the queue is listed again. Servers withhold the events of znodes that the client may not read.</summary>
     public static readonly TimeSpan ListingInterval = TimeSpan.FromMinutes(5);
-
-    private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<(QueueLayout, TimeProvider), QueueBacklog>> OfClients = [];
 
     private readonly RecipeContext _context;
     private readonly QueueChanges _changes;
@@ -43,16 +39,13 @@ internal sealed class QueueBacklog
 
     public QueueRefusals Refusals { get; }
 
-    /// <summary>Whether the parents of locks and records have been seen. If they have gone since, one transaction fails.</summary>
-    public bool HasParents { get; set; }
-
     /// <summary>Completes at the next change. Read it before <see cref="PickAsync"/>, so that no change is missed.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
     /// <param name="seen">See <see cref="QueueMirror"/>. Only that of the first consumer is used.</param>
     public static QueueBacklog Join(RecipeContext context, QueueLayout layout, Action<IReadOnlyList<string>, bool> seen)
     {
-        Dictionary<(QueueLayout, TimeProvider), QueueBacklog> open = OfClients.GetOrCreateValue(context.Client);
+        Table open = PerClient<Table>.Of(context);
         lock (open)
         {
             if (!open.TryGetValue((layout, context.Time), out QueueBacklog? backlog))
@@ -65,7 +58,7 @@ internal sealed class QueueBacklog
     public void Leave(RetrySchedule schedule)
     {
         Post(mirror => mirror.Index.Unsubscribe(schedule));
-        Dictionary<(QueueLayout, TimeProvider), QueueBacklog> open = OfClients.GetOrCreateValue(_context.Client);
+        Table open = PerClient<Table>.Of(_context);
         lock (open)
         {
             if (--_consumers > 0)
@@ -76,7 +69,7 @@ internal sealed class QueueBacklog
         // An item that the application keeps must not keep the whole index.
         _mirror = null;
         _changes.Dispose();
-        QueueMetrics.SetDepth(Layout.Items, depth: null);
+        RecipeMetrics.RemoveQueueDepth(Layout.Items);
     }
 
     /// <summary>Refreshes the view, and reserves the entry that <paramref name="pick"/> returns until <see cref="Return"/>.</summary>
@@ -130,9 +123,10 @@ internal sealed class QueueBacklog
 
         await mirror.RefreshAsync(cancellationToken);
         _latestRefresh = refresh;
-        HasParents |= mirror.HasSeenRecords;
-        QueueMetrics.SetDepth(Layout.Items, mirror.Index.Entries.Count);
+        RecipeMetrics.SetQueueDepth(Layout.Items, mirror.Index.Entries.Count);
         if (listsAll)
             Signal();
     }
+
+    private sealed class Table : Dictionary<(QueueLayout, TimeProvider), QueueBacklog>;
 }

@@ -41,7 +41,7 @@ internal sealed class QueueItem(
         return postpone(context.Time.GetElapsedTime(_takenAt));
     }
 
-    public void Measure(string outcome) => context.Metrics.Queues?.Processed(Path.Parent, outcome, context.Time.GetElapsedTime(_takenAt));
+    public void Measure(string outcome) => context.Metrics.QueueItemProcessed(Path.Parent, outcome, context.Time.GetElapsedTime(_takenAt));
 
     public CancellationTokenSource CreateLinkedTokenSource(CancellationToken cancellationToken = default) =>
         new LinkedSource([itemLock.Loss], cancellationToken);
@@ -63,10 +63,6 @@ internal sealed class QueueItem(
         await LeaveContext.Now();
         await context.Cleanups.WaitAsync(itemLock.ReleaseAsync());
     }
-
-    private CoordinationException Refused(ErrorCode error) => error == ErrorCode.NoAuth
-        ? new AccessDeniedException(Path)
-        : new CoordinationException(error, $"The server rejected completing or requeuing the item {Path}: {error}.", Path);
 
     /// <summary>Deletes the item with its lock and its record, unless one of those two has to be left.</summary>
     private async ValueTask<TransactionOutcome> CommitAsync(Func<IZnodeTransaction, IZnodeTransaction> more, CancellationToken cancellationToken)
@@ -111,7 +107,7 @@ internal sealed class QueueItem(
                 {
                     // An operation after the deletions can fail only if the item still existed, so no earlier attempt succeeded either.
                     _unknownOutcome = null;
-                    throw Refused(outcome.Error);
+                    throw AttemptRecord.Refusal(outcome.Error, Path);
                 }
 
                 // Only the lock's owner deletes the item. If it is gone while the session lasts, an earlier attempt deleted it.

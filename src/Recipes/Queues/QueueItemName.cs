@@ -46,14 +46,6 @@ internal static class QueueItemName
     public static bool IsOfOtherKind(QueueKind kind, string name) =>
         !Fits(kind, name) && (IsItem(QueueKind.Fifo, name) || IsItem(QueueKind.Simple, name));
 
-    /// <summary>Sorts the items of a queue into delivery order.</summary>
-    /// <param name="names">The children of the queue's path. Those that are not items of this kind are skipped.</param>
-    /// <returns>The items, each with its due time in milliseconds since the Unix epoch.</returns>
-    public static IEnumerable<(string Name, long DueAt)> InOrder(QueueKind kind, IEnumerable<string> names) => names
-        .Where(name => Fits(kind, name))
-        .Select(name => (Name: name, DueAt: DueAtOf(kind, name) ?? 0))
-        .Order(Comparer<(string Name, long DueAt)>.Create((x, y) => Compare(kind, x, y)));
-
     /// <summary>Returns an item's due time, which is zero if it has none, or null if the name does not fit this kind of queue.</summary>
     public static long? DueAtOf(QueueKind kind, string name) => !Fits(kind, name) ? null : kind == QueueKind.Delay ? DueAt(PlaceOf(name)) ?? 0 : 0;
 

@@ -27,9 +27,6 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
 
     public QueueIndex Index { get; } = new(layout.Kind);
 
-    /// <summary>Whether the parent of the records has existed at a listing.</summary>
-    public bool HasSeenRecords { get; private set; }
-
     /// <summary>Notes changed paths. Null means that any znode may have changed.</summary>
     public void Note(IReadOnlyCollection<ZnodePath>? paths)
     {
@@ -115,12 +112,11 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
     {
         try
         {
-            ZnodeChildren records = await context.Client.GetChildrenAsync(layout.Records, cancellationToken);
-            HasSeenRecords = true;
-            foreach (string name in records.Names.Select(AttemptRecord.ItemNameOf).OfType<string>())
+            IReadOnlyList<string> records = await context.Client.NamesAsync(layout.Records, cancellationToken);
+            foreach (string name in records.Select(AttemptRecord.ItemNameOf).OfType<string>())
                 Note(name, Parts.Record);
         }
-        catch (Exception e) when (e is ZnodeNotFoundException or AccessDeniedException)
+        catch (AccessDeniedException)
         {
             // The queue works without records.
         }
@@ -187,19 +183,10 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
     }
 
     /// <returns>Null if the item is missing, or the default value if nothing new is known about it.</returns>
-    private async Task<ZnodeStat?> StatAsync(string name, Parts parts, Znode? record, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return parts.HasFlag(Parts.Item) || (record is not null && Index.Find(name)?.Zxids is null)
-                ? await context.Client.ExistsAsync(layout.Items / name, cancellationToken)
-                : default(ZnodeStat);
-        }
-        catch (AccessDeniedException)
-        {
-            return default(ZnodeStat);
-        }
-    }
+    private async Task<ZnodeStat?> StatAsync(string name, Parts parts, Znode? record, CancellationToken cancellationToken) =>
+        parts.HasFlag(Parts.Item) || (record is not null && Index.Find(name)?.Zxids is null)
+            ? await context.Client.StatOrZerosAsync(layout.Items / name, cancellationToken)
+            : default(ZnodeStat);
 
     /// <returns>False if the record, if any, has lost its item.</returns>
     private bool Apply(string name, ZnodeStat? item, Znode? record)

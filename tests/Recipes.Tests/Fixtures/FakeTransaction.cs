@@ -10,12 +10,19 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
 
     private readonly List<(Func<ErrorCode> Validate, Action Write)> _operations = [];
     private readonly List<IFenced> _guards = [];
+    private readonly HashSet<ZnodePath> _created = [];
 
     public IZnodeTransaction Check(ZnodePath path, int version) => Add(() => CheckVersion(path, version), static () => { });
 
-    public IZnodeTransaction Create(ZnodePath path, ReadOnlyMemory<byte> data = default, CreateOptions? options = null) => Add(
-        () => options is { Kind: CreateKind.PersistentSequential } || tree.Find(path) is null ? ErrorCode.Ok : ErrorCode.NodeExists,
-        () => tree.Create(path, data, options ?? new(), client.Session.Id));
+    public IZnodeTransaction Create(ZnodePath path, ReadOnlyMemory<byte> data = default, CreateOptions? options = null)
+    {
+        bool bringsParent = _created.Contains(path.Parent) || options is { CreateParents: true } or { PersistentParents: true };
+        _created.Add(path);
+        return Add(
+            () => !bringsParent && tree.Find(path.Parent) is null ? ErrorCode.NoNode
+                : options is { Kind: CreateKind.PersistentSequential } || tree.Find(path) is null ? ErrorCode.Ok : ErrorCode.NodeExists,
+            () => tree.Create(path, data, options ?? new(), client.Session.Id));
+    }
 
     public IZnodeTransaction Set(ZnodePath path, ReadOnlyMemory<byte> data, int? expectedVersion = null) =>
         Add(() => CheckVersion(path, expectedVersion ?? AnyVersion), () => tree.Set(path, data, expectedVersion));

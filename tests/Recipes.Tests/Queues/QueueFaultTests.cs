@@ -20,15 +20,15 @@ public sealed class QueueFaultTests : IAsyncLifetime
         _queue = _client.CreateQueue(Path);
     }
 
-    public static TheoryData<int> Steps => [.. Enumerable.Range(0, 9)];
+    public static TheoryData<int> Steps => [.. Enumerable.Range(0, 11)];
 
     public ValueTask InitializeAsync() => _queue.PutAsync("job"u8.ToArray());
 
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     /// <summary>
-    /// The steps are: list the locks, the items and the records; before and after the lock is created; read the item and its record; and
-    /// before and after the record is created.
+    /// The steps are: list the locks, the items and the records; the transaction that finds no parents, and its read; before and after the
+    /// lock is created; read the item and its record; and before and after the record is created.
     /// </summary>
     [Theory]
     [MemberData(nameof(Steps))]

@@ -22,7 +22,7 @@ public sealed class QueueKindTests
     [InlineData("queue--2147483648", "Fifo Priority Delay Identified")]
     [InlineData("queue-100000005-2147483648", "Priority")]
     public void A_name_fits_the_kinds_that_can_write_it(string name, string kinds) =>
-        Assert.Equal(kinds, string.Join(' ', Enum.GetValues<QueueKind>().Where(kind => QueueItemName.InOrder(kind, [name]).Any())));
+        Assert.Equal(kinds, string.Join(' ', Enum.GetValues<QueueKind>().Where(kind => QueueItemName.DueAtOf(kind, name) is not null)));
 
     [Theory]
     [InlineData(QueueKind.Delay, QueueKind.Fifo)]

@@ -79,8 +79,17 @@ public sealed class QueueLayoutTests
     [InlineData("00010001010000000261620200")]
     public void A_malformed_envelope_is_rejected(string data) => Assert.Throws<UnreadableValueException>(() => Unwrap(data));
 
-    private static IEnumerable<string> Names(QueueKind kind, params string[] names) =>
-        QueueItemName.InOrder(kind, names).Select(static item => item.Name);
+    private static IEnumerable<string> Names(QueueKind kind, params string[] names)
+    {
+        var index = new QueueIndex(kind);
+        foreach (string name in names)
+            index.Add(name);
+        while (index.FirstFree is { } first)
+        {
+            yield return first.Name;
+            index.Remove(first.Name);
+        }
+    }
 
     private static IEnumerable<string> Unwrap(string data) =>
         QueueEnvelope.Unwrap(new Znode("/q/x", Convert.FromHexString(data), default)).Select(static e => Encoding.UTF8.GetString(e.Span));

@@ -13,6 +13,9 @@ internal sealed class RecipeMetrics
 {
     public const string MeterName = CoordinationDiagnostics.MeterName;
 
+    // An application can have a queue for each tenant, so the number of tag values is limited.
+    private const int MaxQueueNames = 100;
+
     // Histogram buckets in seconds, sized for anything from an uncontended lock to a leadership term. Must be declared before Shared.
     private static readonly InstrumentAdvice<double> Durations = new()
     {
@@ -23,6 +26,8 @@ internal sealed class RecipeMetrics
     // and tags, so a total for each meter would hide the others. An application that never had such work has no entry, and so no series.
     private static readonly ConcurrentDictionary<string, long> Failing = new(StringComparer.Ordinal);
     private static readonly ConcurrentDictionary<string, long> Owned = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<ZnodePath, int> Depths = new();
+    private static readonly ConcurrentDictionary<string, bool> QueueNames = new(StringComparer.Ordinal);
 
     private static readonly SharedMeter<Instruments> WithoutHost = new(MeterName, static meter => new(meter));
 
@@ -48,11 +53,13 @@ internal sealed class RecipeMetrics
         _ = Current;
     }
 
-    public QueueMetrics? Queues => Current?.Queues;
-
     private Instruments? Current => _own ?? _shared?.Current;
 
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
+
+    public static void SetQueueDepth(ZnodePath queue, int depth) => Depths[queue] = depth;
+
+    public static void RemoveQueueDepth(ZnodePath queue) => Depths.TryRemove(queue, out _);
 
     /// <summary>Records the duration of a wait. <paramref name="recipe"/> is one of <see cref="RecipeNames"/>.</summary>
     public void Waited(string recipe, bool acquired, TimeSpan elapsed) =>
@@ -78,6 +85,11 @@ internal sealed class RecipeMetrics
 
     /// <summary>Counts a scheduled run that was abandoned because its instance repeatedly crashed or lost the job's lock.</summary>
     public void JobAbandoned(string job) => Count(Current?.JobAbandoned, Tag("coordination.job.name", job));
+
+    public void QueueItemProcessed(ZnodePath queue, string outcome, TimeSpan elapsed) =>
+        Record(Current?.QueueDuration, elapsed, QueueTag(queue), Tag("coordination.outcome", outcome));
+
+    public void QueueItemCrashed(ZnodePath queue) => Count(Current?.QueueCrashes, QueueTag(queue));
 
     public void FailingChanged(string recipe, int change) => Add(Failing, recipe, change);
 
@@ -115,6 +127,10 @@ internal sealed class RecipeMetrics
 
     private static KeyValuePair<string, object?> Tag(string key, object? value) => new(key, value);
 
+    private static KeyValuePair<string, object?> QueueTag(ZnodePath queue) => Tag(
+        "coordination.queue.name",
+        QueueNames.ContainsKey(queue.Name) || (QueueNames.Count < MaxQueueNames && QueueNames.GetOrAdd(queue.Name, value: true)) ? queue.Name : "_OTHER");
+
     private sealed class Instruments(Meter meter)
     {
         public Histogram<double> Wait { get; } = meter.CreateHistogram<double>(
@@ -146,7 +162,18 @@ internal sealed class RecipeMetrics
         public Counter<long> JobAbandoned { get; } = meter.CreateCounter<long>(
             "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
 
-        public QueueMetrics Queues { get; } = new(meter, Durations);
+        public Histogram<double> QueueDuration { get; } = meter.CreateHistogram<double>(
+            "coordination.queue.process.duration", "s", "Duration of an attempt to process a queue item.", tags: null, Durations);
+
+        public Counter<long> QueueCrashes { get; } = meter.CreateCounter<long>(
+            "coordination.queue.crashes", "{attempt}", "Number of attempts at a queue item whose consumer was found to have disappeared.");
+
+        public Instrument QueueDepth { get; } = meter.CreateObservableGauge(
+            "coordination.queue.depth",
+            static () => Depths.GroupBy(static queue => QueueTag(queue.Key))
+                .Select(static queues => new Measurement<long>(queues.Sum(static queue => queue.Value), queues.Key)),
+            "{item}",
+            "Number of items in a queue when a consumer of this instance last looked for one.");
 
         public Instrument FailingWork { get; } = meter.CreateObservableUpDownCounter(
             "coordination.work.failing",
