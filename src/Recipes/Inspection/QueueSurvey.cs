@@ -65,9 +65,9 @@ internal sealed class QueueSurvey(ICoordinationClient client)
             if (stored is null || AttemptRecord.IsStale(stored.Stat, stat) || AttemptRecord.Read(stored.Data.Span) is not { } record)
                 return item;
 
-            if (record.LockPath is { } other && other != itemLock.Parent.Value)
+            if (record.LockPath is { } relative && AttemptRecord.Resolve(path.Parent, relative) is { } other && other != itemLock.Parent)
             {
-                itemLock = new ZnodePath(other) / path.Name;
+                itemLock = other / path.Name;
                 continue;
             }
 

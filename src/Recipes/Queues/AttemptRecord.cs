@@ -48,6 +48,7 @@ internal sealed record AttemptRecord
     public bool RetryNow { get; init; }
 
     /// <summary>The parent of the item's lock, or null if it is <see cref="DefaultLocksOf"/>.</summary>
+    /// <remarks>It is relative to the queue, as in <c>../../locks</c>, because the reader can have another chroot.</remarks>
     public string? LockPath { get; init; }
 
     /// <summary>The number of attempts that have ended without completing the item.</summary>
@@ -64,6 +65,15 @@ internal sealed record AttemptRecord
 
     public static ZnodePath PathOf(ZnodePath item) => DirectoryOf(item.Parent) / (Prefix + item.Name);
 
+    /// <summary>Returns a path in the form of <see cref="LockPath"/>.</summary>
+    public static string Relative(ZnodePath start, ZnodePath path) =>
+        path.IsAtOrBelow(start) ? path.Value[start.Value.Length..].TrimStart('/') : "../" + Relative(start.Parent, path);
+
+    /// <summary>Reverses <see cref="Relative"/>. Returns null if the path is invalid or leaves the chroot.</summary>
+    public static ZnodePath? Resolve(ZnodePath start, string relative) =>
+        relative.StartsWith("../", StringComparison.Ordinal) && !start.IsRoot ? Resolve(start.Parent, relative[3..])
+        : ZnodePath.TryParse("/" + $"{start}/{relative}".Trim('/'), provider: null, out ZnodePath path) ? path : default(ZnodePath?);
+
     /// <summary>Returns the item's name for a child of the directory, or null if the child is not a record.</summary>
     public static string? ItemNameOf(string child) =>
         child.StartsWith(Prefix + "q", StringComparison.Ordinal) ? child[Prefix.Length..] : null;
@@ -77,8 +87,7 @@ internal sealed record AttemptRecord
         try
         {
             AttemptRecord? read = data.Length > MaxBytes ? null : JsonSerializer.Deserialize(data, AttemptJson.Default.AttemptRecord);
-            return read is { Failures: >= 0 and <= MaxCount, Crashes: >= 0 and <= MaxCount }
-                && (read.LockPath is null || ZnodePath.Violation(read.LockPath) is null) ? read : null;
+            return read is { Failures: >= 0 and <= MaxCount, Crashes: >= 0 and <= MaxCount } ? read : null;
         }
         catch (JsonException)
         {

@@ -17,30 +17,34 @@ internal sealed class CrashGate
 {
     public static readonly CrashGate OfProcess = new();
 
-    /// <summary>How long a consumer skips a crashed item while another one is in work.</summary>
-    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
+    private Task _free = Task.CompletedTask;
 
-    private ItemAttempt? _owner;
+    /// <summary>Completes when the item that was admitted last has been returned.</summary>
+    public Task Free => Volatile.Read(ref _free);
 
-    public bool IsTaken => Volatile.Read(ref _owner) is not null;
-
-    public bool TryEnter(ItemAttempt attempt) => (Interlocked.CompareExchange(ref _owner, attempt, comparand: null) ?? attempt) == attempt;
-
-    public void Exit(ItemAttempt attempt) => Interlocked.CompareExchange(ref _owner, value: null, attempt);
+    /// <summary>Takes the gate until a task completes. A caller that already has it succeeds again.</summary>
+    public bool TryEnter(Task until)
+    {
+        Task free = Free;
+        return free == until || (free.IsCompleted && Interlocked.CompareExchange(ref _free, until, free) == free);
+    }
 }
 
 /// <summary>One attempt at an item: its part of the <see cref="AttemptRecord"/>, and its reservation in the backlog.</summary>
 /// <param name="gate">Null if the consumer delays nothing.</param>
 internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, BacklogEntry entry, CrashGate? gate)
 {
+    /// <summary>The longest time for which a consumer trusts a crash delay. A withdrawn crash shortens it.</summary>
+    private static readonly TimeSpan Recheck = TimeSpan.FromMinutes(1);
+
     private static readonly CreateOptions Container = new() { Kind = CreateKind.Container };
 
     private readonly string _id = Guid.NewGuid().ToString("N");
     private readonly Lock _lock = new();
+    private readonly TaskCompletionSource _returned = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile StoredAttempts? _stored = entry.Record;
     private volatile Trace _trace;
     private Task? _end;
-    private int _isReturned;
 
     /// <summary>Whether the record names this attempt.</summary>
     private enum Trace
@@ -67,8 +71,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     /// <summary>Counts an earlier attempt that has crashed, and starts this one unless the item must wait. The item must be locked.</summary>
     /// <param name="item">The item's stat, or the default value if the client may not read it.</param>
     /// <param name="now">The servers' time.</param>
-    /// <returns>How long the item must wait, or zero.</returns>
-    public async Task<TimeSpan> StartAsync(ZnodeStat item, DateTimeOffset now, CancellationToken cancellationToken)
+    /// <returns>False if the item must wait for its delay or for the gate.</returns>
+    public async Task<bool> StartAsync(ZnodeStat item, DateTimeOffset now, CancellationToken cancellationToken)
     {
         try
         {
@@ -82,23 +86,25 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
                 }
 
                 _stored = StoredAttempts.Of(znode);
-                if (await TryStartAsync(znode?.Stat ?? default, now, cancellationToken) is { } wait)
-                    return wait;
+                if (await TryStartAsync(znode?.Stat ?? default, now, cancellationToken) is { } hasStarted)
+                    return hasStarted;
             }
         }
         catch (CoordinationException e) when (!RetryRules.IsTransient(e) && !RetryRules.IsWriteRejection(e))
         {
             RecordRefused(e);
-            return TimeSpan.Zero;
+            return true;
         }
     }
 
-    /// <summary>Records that this process has outlived the attempt. Never throws, and every call returns the same task.</summary>
+    /// <summary>Records that this process has outlived the attempt. Never throws, and only the first call writes.</summary>
     /// <returns>A task that also completes when the servers reject writes. The retries then continue in the background.</returns>
-    public Task EndAsync()
+    public async Task EndAsync()
     {
+        await LeaveContext.Now();
         lock (_lock)
-            return _end ??= _trace == Trace.None ? Task.CompletedTask : ItemLock.CleanUpAsync(context, RecordPath, TryEndAsync);
+            _end ??= _trace == Trace.None ? Task.CompletedTask : ItemLock.CleanUpAsync(context, RecordPath, TryEndAsync);
+        await _end;
     }
 
     /// <summary>Returns the item only after the end is recorded, so that this client never counts its own attempt as a crash.</summary>
@@ -111,10 +117,9 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     /// <summary>Lets the client's other consumers have the item. Only the first call counts.</summary>
     public void Return(bool isCompleted = false)
     {
-        gate?.Exit(this);
         if (isCompleted)
             _trace = Trace.None;
-        if (Interlocked.Exchange(ref _isReturned, 1) != 0)
+        if (!_returned.TrySetResult())
             return;
         entry.Record = _stored;
         backlog.Return(entry, isCompleted);
@@ -126,21 +131,24 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
         record with { Running = _id, IsDelayed = false, RetryNow = false, LockPath = backlog.Layout.CustomLocks };
 
     /// <returns>Null if another client has changed the record, or the server has just deleted its empty parent.</returns>
-    private async Task<TimeSpan?> TryStartAsync(ZnodeStat stat, DateTimeOffset now, CancellationToken cancellationToken)
+    private async Task<bool?> TryStartAsync(ZnodeStat stat, DateTimeOffset now, CancellationToken cancellationToken)
     {
         if (_stored is null && backlog.Refusals.SkipsRecords)
-            return TimeSpan.Zero;
+            return true;
 
         AttemptRecord record = _stored?.Data ?? new();
         bool hasCrashed = record.Running is not null;
         record = record.AfterCrash();
         TimeSpan wait = gate is null || !record.IsDelayed ? TimeSpan.Zero : hasCrashed ? record.CrashDelay : record.DelayedUntil(stat) - now ?? default;
-        if (wait <= TimeSpan.Zero)
-            wait = record.Crashes > 0 && gate?.TryEnter(this) == false ? CrashGate.Delay : TimeSpan.Zero;
-        if (wait > TimeSpan.Zero && !hasCrashed)
-            return wait;
+        if (wait > TimeSpan.Zero)
+            entry.NotBefore = context.Time.GetTimestamp() + (long)((wait < Recheck ? wait : Recheck).TotalSeconds * context.Time.TimestampFrequency);
 
-        AttemptRecord next = wait > TimeSpan.Zero ? record : Started(record);
+        // An operator's request passes a taken gate, because the handler that has the gate may hang.
+        bool starts = wait <= TimeSpan.Zero && (record.Crashes == 0 || gate is null || gate.TryEnter(_returned.Task) || record.RetryNow);
+        if (!starts && !hasCrashed)
+            return false;
+
+        AttemptRecord next = starts ? Started(record) : record;
         bool isNew = _stored is null;
         IZnodeTransaction transaction = context.Client.BeginTransaction();
         TransactionOutcome outcome =
@@ -157,7 +165,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
             context.Metrics.QueueItemCrashed(backlog.Layout.Items);
         }
 
-        return wait;
+        return starts;
     }
 
     /// <summary>Adds the write of the record to a transaction, and commits it. Null deletes the record.</summary>

@@ -10,9 +10,6 @@ internal sealed class ItemClaim(RecipeContext context, QueueBacklog backlog, Bac
     private const int CheckIndex = 0;
     private const int LockIndex = 1;
 
-    /// <summary>The longest time for which a consumer trusts a crash delay. A withdrawn crash shortens it.</summary>
-    private static readonly TimeSpan Recheck = TimeSpan.FromMinutes(1);
-
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral };
     private static readonly CreateOptions WithParents = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
 
@@ -116,13 +113,8 @@ internal sealed class ItemClaim(RecipeContext context, QueueBacklog backlog, Bac
             return null;
 
         entry.Zxids = (znode.Stat.Czxid, znode.Stat.Mzxid);
-        TimeSpan wait = _lockedAt is { } lockedAt ? await _attempt.StartAsync(znode.Stat, lockedAt, cancellationToken) : TimeSpan.Zero;
-        if (wait > TimeSpan.Zero)
-        {
-            entry.NotBefore = context.Time.GetTimestamp() + (long)((wait < Recheck ? wait : Recheck).TotalSeconds * context.Time.TimestampFrequency);
+        if (_lockedAt is { } lockedAt && !await _attempt.StartAsync(znode.Stat, lockedAt, cancellationToken))
             return null;
-        }
-
         return new(context, itemLock, znode, backlog.Layout.Kind == QueueKind.Simple ? [znode.Data] : QueueEnvelope.Unwrap(znode), Postpone);
     }
 }

@@ -130,7 +130,9 @@ internal sealed class ItemLock
     public void Deliver(ZnodePath item, CancellationToken stopping)
     {
         Loss.InRequest = LostHandleScope.Acquired(item, LostToken);
-        _onStop = stopping.UnsafeRegister(static attempt => _ = Task.Run(((ItemAttempt)attempt!).EndAsync), Attempt);
+
+        // The write is queued before Cancel returns, so it is still sent if the caller disposes the client next.
+        _onStop = stopping.UnsafeRegister(static attempt => _ = ((ItemAttempt)attempt!).EndAsync(), Attempt);
         _onLoss = LostToken.UnsafeRegister(static attempt => _ = Task.Run(((ItemAttempt)attempt!).EndAndReturnAsync), Attempt);
     }
 

@@ -8,5 +8,5 @@ internal sealed record QueueLayout(ZnodePath Items, ZnodePath Locks, QueueKind K
     public ZnodePath Records { get; } = AttemptRecord.DirectoryOf(Items);
 
     /// <summary>The value of <see cref="AttemptRecord.LockPath"/>.</summary>
-    public string? CustomLocks { get; } = Locks == AttemptRecord.DefaultLocksOf(Items) ? null : Locks.Value;
+    public string? CustomLocks { get; } = Locks == AttemptRecord.DefaultLocksOf(Items) ? null : AttemptRecord.Relative(Items, Locks);
 }

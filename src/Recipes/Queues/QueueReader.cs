@@ -8,6 +8,9 @@ namespace Coordination.Recipes;
 internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, CrashGate gate, bool delaysItems) : IDisposable
 {
     private readonly RetrySchedule _retries = new(context.Time);
+
+    /// <summary>The crashed items that are due, but wait for the gate.</summary>
+    private readonly HashSet<string> _atGate = new(StringComparer.Ordinal);
     private volatile bool _delaysItems = delaysItems;
 
     /// <summary>The latest and the last item of the current pass through the queue.</summary>
@@ -29,7 +32,7 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
                 (Task changed, long started) = (backlog.Changed, context.Time.GetTimestamp());
                 if (await backlog.PickAsync(Pick, cancellationToken) is not { } entry)
                 {
-                    await WaitAsync(changed, started, cancellationToken);
+                    await WaitAsync(_atGate.Count > 0 ? Task.WhenAny(changed, gate.Free) : changed, started, cancellationToken);
                 }
                 else if (await ClaimOf(entry).TryTakeAsync(cancellationToken) is { } item)
                 {
@@ -77,6 +80,13 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
 
         index.Subscribe(_retries);
         _retries.EndAttempt();
+        if (gate.Free.IsCompleted)
+        {
+            foreach (string name in _atGate)
+                _retries.Offer(name);
+            _atGate.Clear();
+        }
+
         return (_retries.GoesFirst ? NextRetry(index) : null) ?? IfDue(index.FirstUntried) ?? NextRetry(index);
     }
 
@@ -98,16 +108,20 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
                 continue;
 
             long now = context.Time.GetTimestamp();
-            TimeSpan wait = entry.NotBefore > now ? context.Time.GetElapsedTime(now, entry.NotBefore)
-                : entry.Record is { Data.Crashes: > 0 } && gate.IsTaken ? CrashGate.Delay
-                : UntilDue(entry);
-            if (wait <= TimeSpan.Zero)
+            TimeSpan wait = entry.NotBefore > now ? context.Time.GetElapsedTime(now, entry.NotBefore) : UntilDue(entry);
+            if (wait > TimeSpan.Zero)
+            {
+                _retries.Defer(name, wait);
+            }
+            else if (entry.Record is { Data.Crashes: > 0 } && !gate.Free.IsCompleted)
+            {
+                _atGate.Add(name);
+            }
+            else
             {
                 _retries.BeginRetry();
                 return entry;
             }
-
-            _retries.Defer(name, wait);
         }
 
         return null;

@@ -166,7 +166,7 @@ public sealed class QueuesCommandTests
         Znode item = await mails.PutAsync();
         Znode held = await mails.LockAsync(item, locks: locks);
         if (isRecorded)
-            await mails.RecordAsync(item, $$"""{"failures":0,"running":"a","lockPath":"{{locks}}"}""");
+            await mails.RecordAsync(item, $$"""{"failures":0,"running":"a","lockPath":"../..{{locks}}"}""");
         string[] option = locks is null || isRecorded ? [] : ["--lock-path", locks];
         string[] delete = ["queues", "delete", item.Path.Value, "--yes", .. option];
 

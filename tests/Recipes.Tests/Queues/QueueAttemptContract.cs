@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using static Coordination.Recipes.Tests.QueueConsumer;
 
 namespace Coordination.Recipes.Tests;
@@ -53,12 +54,54 @@ public abstract class QueueAttemptContract(RecipeFixture fixture) : RecipeContra
 
         await PutAsync(_one, QueueKind.Fifo, "job");
         await second.UntilAttemptsAsync(1);
-        await second.Time.WaitForTimerAsync(Second);
+        await UntilRecordAsync(static record => record is { Crashes: 1, Running: null }, Path + "/queue-0000000001");
         Assert.Equal(["job"], second.Attempts);
 
         finish.SetResult();
         await UntilEmptyAsync();
-        Assert.Equal(["crashed-1", "crashed-2"], first.Attempts);
+        Assert.Equal(["crashed-1", "crashed-2", "job"], first.Attempts.Concat(second.Attempts).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_operator_can_start_a_crashed_item_beside_one_that_hangs()
+    {
+        const string waiting = Path + "/queue-0000000001";
+        await PutAsync(_one, QueueKind.Fifo, "hangs", "innocent");
+        await CrashAsync(items: 2);
+        await using var first = new QueueConsumer(_one) { Handler = static (_, token) => Task.Delay(Timeout.Infinite, token) };
+        await first.Start().UntilAttemptsAsync(1);
+        await using QueueConsumer second = new QueueConsumer(_one) { Gate = first.Gate }.Start();
+        await UntilRecordAsync(static record => record is { Crashes: 1, Running: null }, waiting);
+
+        Assert.True(await AttemptRecord.RequestRetryAsync(_two, waiting, CancellationToken.None));
+
+        await RecipeFixture.UntilChildrenAsync(_two, Path, 1);
+        Assert.Equal(["innocent"], second.Attempts);
+    }
+
+    /// <summary>The consumer's clock stands still, and nothing changes in its queue.</summary>
+    [Fact]
+    public async Task Crashed_items_start_as_soon_as_the_crashed_item_of_another_queue_has_ended()
+    {
+        await PutAsync(_one, QueueKind.Fifo, "one", "two", "three");
+        await CrashAsync(items: 3);
+        await using var consumer = new QueueConsumer(_one);
+        var other = new DistributedQueue(new(_two, NullLogger.Instance, RecipeMetrics.None, TimeProvider.System), "/other", new()) { CrashGate = consumer.Gate };
+        await other.PutAsync("crashed"u8.ToArray());
+        await _two.CreateAsync(AttemptRecord.PathOf("/other/queue-0000000000"), new AttemptRecord { Crashes = 1 }.ToBytes(), new() { CreateParents = true });
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var stop = new CancellationTokenSource();
+        Task processing = other.ProcessAsync((_, token) => started.TrySetResult() ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask, stop.Token);
+        await started.Task.WaitAsync(Hang.Limit);
+        consumer.Start();
+        await RecipeFixture.UntilAsync(() => consumer.Events.Length == 3, "the crashes are counted");
+        await RecipeFixture.UntilChildrenAsync(_one, Locks, 0);
+        Assert.Empty(consumer.Attempts);
+
+        await stop.CancelAsync();
+
+        await UntilEmptyAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => processing.WaitAsync(Hang.Limit));
     }
 
     [Fact]
@@ -99,6 +142,31 @@ public abstract class QueueAttemptContract(RecipeFixture fixture) : RecipeContra
         await stopping;
         Assert.NotNull(running?.Running);
         Assert.Single(locks);
+    }
+
+    /// <summary>A host that is disposed without being stopped does the same.</summary>
+    [Fact]
+    public async Task A_stop_is_no_crash_even_if_the_client_is_disposed_right_after_it()
+    {
+        await PutAsync(_one, QueueKind.Fifo, "job");
+        ICoordinationClient client = await Fixture.ConnectAsync();
+        TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously), finish = new();
+        using var stop = new CancellationTokenSource();
+        Task processing = client.CreateQueue(Path).ProcessAsync((_, _) => started.TrySetResult() ? finish.Task : Task.CompletedTask, stop.Token);
+        await started.Task.WaitAsync(Hang.Limit);
+
+        await Task.Run(StopAndDispose);
+
+        await RecipeFixture.UntilChildrenAsync(_one, Locks, 0);
+        finish.SetResult();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => processing.WaitAsync(Hang.Limit));
+        Assert.Null(await RecordAsync(_one));
+
+        void StopAndDispose()
+        {
+            stop.Cancel();
+            client.Dispose();
+        }
     }
 
     [Fact]
@@ -256,11 +324,11 @@ public abstract class QueueAttemptContract(RecipeFixture fixture) : RecipeContra
         }
     }
 
-    private async Task<AttemptRecord?> RecordAsync(ICoordinationClient? client = null) =>
-        await (client ?? _two).TryGetAsync(AttemptRecord.PathOf(First)) is { } znode ? AttemptRecord.Read(znode.Data.Span) : null;
+    private async Task<AttemptRecord?> RecordAsync(ICoordinationClient? client = null, string? item = null) =>
+        await (client ?? _two).TryGetAsync(AttemptRecord.PathOf(item ?? First.Value)) is { } znode ? AttemptRecord.Read(znode.Data.Span) : null;
 
-    private Task UntilRecordAsync(Func<AttemptRecord?, bool> condition) =>
-        RecipeFixture.UntilAsync(async () => condition(await RecordAsync()), "the record has the expected state");
+    private Task UntilRecordAsync(Func<AttemptRecord?, bool> condition, string? item = null) =>
+        RecipeFixture.UntilAsync(async () => condition(await RecordAsync(item: item)), "the record has the expected state");
 
     private async Task UntilEmptyAsync()
     {
