@@ -39,5 +39,6 @@ internal sealed record QueueItemStatus(ZnodePath Path, ZnodeStat Stat, ZnodePath
     public int Attempts => Record?.Attempts ?? 0;
 
     /// <summary>Three attempts, as for other background work. Two crashes are enough, because the third attempt is delayed.</summary>
-    public bool KeepsFailing => Record is { Attempts: >= 3 } or { Crashes: >= 2 };
+    /// <remarks>Several consumers fail on an item in a moment, so it must have failed for as long as one needs for three attempts.</remarks>
+    public bool KeepsFailing => Record is { Crashes: >= 2 } || (Attempts >= 3 && DateTimeOffset.UtcNow - FirstAttempt >= TimeSpan.FromSeconds(3));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
@@ -92,6 +93,33 @@ internal sealed class QueueBacklog
         finally
         {
             _turn.Release();
+        }
+    }
+
+    /// <summary>
+    /// Deletes the record with the fewest crashes, so that records cannot fill a quota and leave no room for a lock. A record that delays its
+    /// item is kept, because that item would crash more processes.
+    /// </summary>
+    /// <returns>False if no record could be deleted.</returns>
+    public async Task<bool> TryDropRecordAsync(Exception refusal, CancellationToken cancellationToken)
+    {
+        BacklogEntry? entry = await PickAsync(
+            static index => index.Entries.Where(entry => entry.Record?.Data.AfterCrash() is { IsDelayed: false } && index.IsFree(entry))
+                .MinBy(static entry => entry.Record?.Data.AfterCrash().Crashes),
+            cancellationToken);
+        if (entry?.Record is not { } record)
+            return false;
+
+        try
+        {
+            Refusals.RecordRefused(refusal);
+            IZnodeTransaction delete = _context.Client.BeginTransaction().Delete(AttemptRecord.PathOf(Layout.Items / entry.Name), record.Version);
+            return (await delete.CommitAsync(cancellationToken)).Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.BadVersion;
+        }
+        finally
+        {
+            entry.Record = null;
+            Return(entry, isCompleted: false);
         }
     }
 

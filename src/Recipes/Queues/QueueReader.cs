@@ -34,16 +34,11 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
                 {
                     await WaitAsync(_atGate.Count > 0 ? Task.WhenAny(changed, gate.Free) : changed, started, cancellationToken);
                 }
-                else if (await ClaimOf(entry).TryTakeAsync(cancellationToken) is { } item)
+                else if (await TryTakeAsync(entry, cancellationToken) is { } item)
                 {
                     _retries.Delivered();
                     return item;
                 }
-            }
-            catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
-            {
-                backlog.Refusals.LockRefused(e);
-                await Task.Delay(RetryRules.WriteRejectionDelay, context.Time, cancellationToken);
             }
             catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
             {
@@ -54,6 +49,22 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
     }
 
     public void Dispose() => backlog.Leave(_retries);
+
+    private async Task<QueueItem?> TryTakeAsync(BacklogEntry entry, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ClaimOf(entry).TryTakeAsync(cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
+        {
+            if (await backlog.TryDropRecordAsync(e, cancellationToken))
+                return null;
+            backlog.Refusals.LockRefused(e);
+            await Task.Delay(RetryRules.WriteRejectionDelay, context.Time, cancellationToken);
+            return null;
+        }
+    }
 
     private ItemClaim ClaimOf(BacklogEntry entry) => new(context, backlog, entry, _delaysItems ? gate : null)
     {

@@ -217,9 +217,12 @@ public sealed class QueuesCommandTests
     [InlineData("""{"failures":0,"crashes":1,"running":"a"}""", "2 failed attempts (2 ended in a crash).")]
     [InlineData("""{"failures":2,"exception":"System.IO.IOException"}""", null)]
     [InlineData("""{"failures":0,"crashes":1}""", null)]
-    public async Task Doctor_warns_only_of_an_item_that_keeps_failing(string record, string? attempts)
+    [InlineData(TestQueue.ThreeFailures, null, true)]
+    [InlineData("""{"failures":0,"crashes":2}""", "2 failed attempts (2 ended in a crash).", true)]
+    public async Task Doctor_warns_only_of_an_item_that_keeps_failing(string record, string? attempts, bool isNew = false)
     {
-        await using TestTool tool = await TestTool.StartAsync();
+        // The server's clock is ahead for a new record, so that it is still new on a slow machine.
+        await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddMinutes(isNew ? 10 : -1)) });
         var mails = new TestQueue(tool.Client, "/mails");
         await mails.RecordAsync(await mails.PutAsync(), record);
 

@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
 using Coordination.Client;
+using Coordination.Server;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
 
@@ -10,7 +12,8 @@ public sealed class QueueViewTests
     [Fact]
     public async Task A_read_only_user_sees_a_failing_item_and_its_content_only_on_request()
     {
-        await using Site site = await Site.StartAsync();
+        await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddMinutes(-1)) });
+        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
         var mails = new TestQueue(site.Client);
         Znode waiting = await mails.PutAsync(), working = await mails.PutAsync(), failing = await mails.PutAsync("secret");
         await mails.LockAsync(working);

@@ -74,6 +74,27 @@ public sealed class QueueLimitTests
         Assert.Equal([3455, 3456], consumer.Events);
     }
 
+    [Fact]
+    public async Task Records_that_fill_a_quota_make_room_for_locks_unless_they_delay_a_crashed_item()
+    {
+        const string quota = "/zookeeper/quota/queues";
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
+        await using var client = FrozenTime.CreateClient(server.ConnectionString);
+        await PutAsync(client, QueueKind.Fifo, "poison", "one", "two");
+        AttemptRecord[] records = [new() { Crashes = 9, IsDelayed = true }, new() { Failures = 1 }, new() { Crashes = 1 }];
+        foreach ((string name, AttemptRecord record) in (await RecipeFixture.ChildrenAsync(client, Path)).Zip(records))
+            await client.CreateAsync(AttemptRecord.PathOf($"{Path}/{name}"), record.ToBytes(), new() { CreateParents = true });
+        await client.CreateOrSetAsync($"{quota}/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=9");
+        await client.CreateOrSetAsync($"{quota}/zookeeper_stats", "count=0,bytes=0");
+        await using QueueConsumer consumer = new QueueConsumer(client).Start();
+
+        await consumer.Time.AdvanceUntilAsync(RecipeFixture.UntilChildrenAsync(client, Path, 1), TimeSpan.FromMilliseconds(100));
+
+        Assert.Equal(["one", "two"], consumer.Attempts.Order(StringComparer.Ordinal));
+        Assert.Equal(["of-queue-0000000000"], await RecipeFixture.ChildrenAsync(client, Records));
+        Assert.Contains(3456, consumer.Events);
+    }
+
     /// <summary>The handler takes no time, so the round trips are all that an attempt costs.</summary>
     [Theory]
     [InlineData(0)]
