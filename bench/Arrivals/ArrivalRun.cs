@@ -52,6 +52,8 @@ internal sealed class ArrivalRun
     /// <param name="stopsEarly">Whether to start no more requests once the p99 cannot meet the limit.</param>
     public static ArrivalRun Measure(Func<long, Task> request, int rate, TimeSpan duration, TimeSpan hold, bool stopsEarly)
     {
+        // An overloaded run leaves its backlog in the old generations, and a later run would pay for collecting it.
+        GC.Collect();
         (long allocated, TimeSpan cpu) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
         var run = new ArrivalRun(rate, hold);
         int total = Math.Max(1, (int)(rate * duration.TotalSeconds));

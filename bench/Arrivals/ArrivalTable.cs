@@ -7,8 +7,8 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Arrivals;
 
 /// <summary>
-/// Measures running systems, with a row for each delay. The delays take turns on the same processes, so that neither the servers' warm-up
-/// nor the machine's drift favors one.
+/// Measures running systems, with a row for each delay. The delays take turns on the same processes, as do systems that are added together,
+/// so that neither the servers' warm-up nor the machine's drift favors one.
 /// </summary>
 /// <param name="rates">The rates to measure, or none to search for the highest rate.</param>
 internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] rates, int repetitions, TimeSpan duration, TimeSpan warmUp, TimeSpan hold)
@@ -26,8 +26,10 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
     private static readonly double[] LowerShares = [0.6, 1 / 3.0, 0.1];
 
     private readonly List<ArrivalCurve> _curves = [];
+    private ArrivalSubject? _previous;
 
-    private delegate ArrivalRun Measurement(TimeSpan delay, int rate, bool stopsEarly);
+    /// <summary>Whether to also measure the lower rates that only the chart needs.</summary>
+    public bool DrawsChart { get; init; }
 
     /// <summary>A curve for each search with a lock that is released at once.</summary>
     public IReadOnlyList<ArrivalCurve> Curves => _curves;
@@ -41,46 +43,61 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
 
     public bool HasFailed { get; private set; }
 
-    public async Task AddAsync(string system, string call, IReadOnlyList<ServerProcess> servers, Func<long, Task> request, Func<Task> write)
+    public async Task AddAsync(params IReadOnlyList<ArrivalSubject> subjects)
     {
-        TimeSpan least = system == KnownServers.ApacheName ? ApacheWarmUps * warmUp : warmUp;
-        (TimeSpan warmedFor, double warmRate) = await WarmUpAsync(system, call, least, request);
-        int[] processes = [Environment.ProcessId, .. servers.Select(static server => server.Id)];
-        ArrivalRun Measure(TimeSpan delay, int rate, bool stopsEarly)
-        {
-            disk?.Set(delay);
-            if (rates.Length == 0)
-                ArrivalRun.Measure(request, rate, Cleanup, hold, stopsEarly: true);
-            double[] before = Array.ConvertAll(processes, ProcessUsage.CpuSecondsOf);
-            ArrivalRun run = ArrivalRun.Measure(request, rate, duration, hold, stopsEarly);
-            IEnumerable<string> cpu = processes.Select((process, i) => Table.Rounded(ProcessUsage.CpuSecondsOf(process) - before[i]));
-            Console.WriteLine($"{system}, {delay.TotalMilliseconds}, {call}, {rate}/s: p50 {run.P50:0} ms, p99 {run.P99:0} ms, "
-                + $"served {run.Throughput:0}/s, CPU seconds of the client and servers {string.Join(' ', cpu)}, {run.Failed} failed. {run.FirstError}");
+        Dictionary<ArrivalSubject, (TimeSpan Time, double Rate)> warmUps = [];
+        foreach (ArrivalSubject subject in subjects)
+            warmUps[subject] = await WarmUpAsync(subject.System, subject.Call, LeastWarmUp(subject), subject.Request);
 
-            // Let the cleanup after an overload end, so that it does not count against the next rate.
-            if (!run.Holds && !stopsEarly)
-                Thread.Sleep(Cleanup);
-            return run;
-        }
-
-        Row[] rows = await OnOwnThreadAsync(() => rates.Length == 0 ? Search(FirstShare * warmRate, Measure) : MeasureRates(Measure));
+        _previous = subjects[^1];
+        Row[] rows = await OnOwnThreadAsync(() => rates.Length == 0 ? Search(subjects, subject => warmUps[subject].Rate) : MeasureRates(subjects));
         foreach (Row row in rows)
         {
-            if (row.Search is { } search && call == RequestCalls.Lock && hold == TimeSpan.Zero)
-                _curves.Add(await OnOwnThreadAsync(() => MeasureCurve(system, servers.Count, row.Delay, search, Measure)));
+            if (row.Search is { } search && row.Subject.Call == RequestCalls.Lock && hold == TimeSpan.Zero)
+                _curves.Add(await OnOwnThreadAsync(() => MeasureCurve(row.Subject, row.Delay, search)));
         }
 
+        foreach (ArrivalSubject subject in subjects)
+            await ReportAsync(subject, rows.Where(row => row.Subject == subject), warmUps[subject].Time);
+    }
+
+    private TimeSpan LeastWarmUp(ArrivalSubject subject) => subject.System == KnownServers.ApacheName ? ApacheWarmUps * warmUp : warmUp;
+
+    private ArrivalRun Measure(ArrivalSubject subject, TimeSpan delay, int rate, bool stopsEarly)
+    {
+        // One system's cleanup must not count against the next system.
+        if (_previous is { CleansUpLater: true } && _previous != subject)
+            Thread.Sleep(Cleanup);
+        _previous = subject;
+        disk?.Set(delay);
+        if (rates.Length == 0)
+            ArrivalRun.Measure(subject.Request, rate, Cleanup, hold, stopsEarly: true);
+        int[] processes = [Environment.ProcessId, .. subject.Servers.Select(static server => server.Id)];
+        double[] before = Array.ConvertAll(processes, ProcessUsage.CpuSecondsOf);
+        ArrivalRun run = ArrivalRun.Measure(subject.Request, rate, duration, hold, stopsEarly);
+        IEnumerable<string> cpu = processes.Select((process, i) => Table.Rounded(ProcessUsage.CpuSecondsOf(process) - before[i]));
+        Console.WriteLine($"{subject.System}, {delay.TotalMilliseconds}, {subject.Call}, {rate}/s: p50 {run.P50:0} ms, p99 {run.P99:0} ms, "
+            + $"served {run.Throughput:0}/s, CPU seconds of the client and servers {string.Join(' ', cpu)}, {run.Failed} failed. {run.FirstError}");
+
+        // Let the cleanup after an overload end, so that it does not count against the next rate.
+        if (!run.Holds && !stopsEarly)
+            Thread.Sleep(Cleanup);
+        return run;
+    }
+
+    private async Task ReportAsync(ArrivalSubject subject, IEnumerable<Row> rows, TimeSpan warmedFor)
+    {
         // The write comes last, so that it cannot change the code that a JVM compiled for the measured call. The two share much of that code.
-        await WarmUpAsync(system, "one write", least / 5, _ => write());
-        foreach ((TimeSpan delay, ArrivalRun run, RateSearch? search) in rows)
+        await WarmUpAsync(subject.System, "one write", LeastWarmUp(subject) / 5, _ => subject.Write());
+        foreach ((_, TimeSpan delay, ArrivalRun run, RateSearch? search) in rows)
         {
             disk?.Set(delay);
-            TimeSpan oneWrite = await FsyncDelay.ProveAsync(system, delay, write);
+            TimeSpan oneWrite = await FsyncDelay.ProveAsync(subject.System, delay, subject.Write);
             bool foundNoRate = search is not null && !run.Holds;
             HasFailed |= run.Failed > 0;
             (string rate, string? range) = foundNoRate ? ("none", null) : (Table.Number(run.Rate), search?.Range);
             Table.Add(
-                system, $"{delay.TotalMilliseconds}", call, rate, range ?? "",
+                subject.System, $"{delay.TotalMilliseconds}", subject.Call, rate, range ?? "",
                 Table.Rounded(run.P50), Table.Rounded(run.P99), $"{search?.Failed ?? run.Failed}",
                 Table.Rounded(run.Allocated), Table.Rounded(run.Cpu.TotalMicroseconds),
                 Table.Rounded(warmedFor.TotalSeconds), Table.Rounded(oneWrite.TotalMilliseconds));
@@ -111,44 +128,50 @@ internal sealed class ArrivalTable(FsyncDelay? disk, TimeSpan[] delays, int[] ra
         return (time, rate);
     }
 
-    private Row[] MeasureRates(Measurement measure) =>
-        [.. from rate in rates from delay in delays select new Row(delay, measure(delay, rate, stopsEarly: false), Search: null)];
+    private Row[] MeasureRates(IReadOnlyList<ArrivalSubject> subjects) =>
+    [
+        .. from rate in rates
+           from subject in subjects
+           from delay in delays
+           select new Row(subject, delay, Measure(subject, delay, rate, stopsEarly: false), Search: null),
+    ];
 
-    private Row[] Search(double firstRate, Measurement measure)
+    private Row[] Search(IReadOnlyList<ArrivalSubject> subjects, Func<ArrivalSubject, double> warmRate)
     {
-        RateSearch[] searches = Array.ConvertAll(delays, _ => new RateSearch(firstRate, repetitions));
-        while (!searches.All(static search => search.IsComplete))
+        (ArrivalSubject Subject, TimeSpan Delay, RateSearch Search)[] searches =
+            [.. from subject in subjects from delay in delays select (subject, delay, new RateSearch(FirstShare * warmRate(subject), repetitions))];
+        while (!searches.All(static each => each.Search.IsComplete))
         {
-            foreach ((TimeSpan delay, RateSearch search) in delays.Zip(searches).Where(static pair => !pair.Second.IsComplete))
-                search.Add(measure(delay, search.Rate, stopsEarly: true));
+            foreach ((ArrivalSubject subject, TimeSpan delay, RateSearch search) in searches.Where(static each => !each.Search.IsComplete))
+                search.Add(Measure(subject, delay, search.Rate, stopsEarly: true));
         }
 
-        return [.. delays.Zip(searches, static (delay, search) => new Row(delay, search.Median, search))];
+        return Array.ConvertAll(searches, static each => new Row(each.Subject, each.Delay, each.Search.Median, each.Search));
     }
 
-    private ArrivalCurve MeasureCurve(string system, int servers, TimeSpan delay, RateSearch search, Measurement measure)
+    private ArrivalCurve MeasureCurve(ArrivalSubject subject, TimeSpan delay, RateSearch search)
     {
         int highest = search.Median.Holds ? search.Median.Rate : 0;
         List<ArrivalRun> added = [];
-        if (delay == TimeSpan.Zero && RedisComparison.RateFor(system, highest, _curves) is { } compared)
+        if (delay == TimeSpan.Zero && RedisComparison.RateFor(subject.System, highest, _curves) is { } compared)
         {
             for (int i = 0; i < repetitions; i++)
-                added.Add(measure(delay, compared, stopsEarly: false));
+                added.Add(Measure(subject, delay, compared, stopsEarly: false));
         }
 
         foreach (int rate in LowerShares.Select(share => RateSearch.Round(share * highest)))
         {
             bool hasNeighbor = search.Runs.Concat(added).Any(run => Math.Abs(run.Rate - rate) <= rate / 4);
-            if (!hasNeighbor)
-                added.Add(measure(delay, rate, stopsEarly: false));
+            if (DrawsChart && !hasNeighbor)
+                added.Add(Measure(subject, delay, rate, stopsEarly: false));
         }
 
         HasFailed |= added.Exists(run => run.Failed > 0 && run.Rate <= highest);
 
         // The comparison needs a true p99, so its runs replace those that the search made at the same rate.
         IEnumerable<ArrivalRun> reused = search.Runs.Where(run => !added.Exists(other => other.Rate == run.Rate));
-        return new ArrivalCurve(system, servers, (int)delay.TotalMilliseconds, highest, ArrivalCurve.MediansOf(reused.Concat(added)));
+        return new(subject.System, subject.Servers.Count, (int)delay.TotalMilliseconds, highest, ArrivalCurve.MediansOf(reused.Concat(added)));
     }
 
-    private sealed record Row(TimeSpan Delay, ArrivalRun Run, RateSearch? Search);
+    private sealed record Row(ArrivalSubject Subject, TimeSpan Delay, ArrivalRun Run, RateSearch? Search);
 }

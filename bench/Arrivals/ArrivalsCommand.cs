@@ -19,6 +19,12 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
 
     private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis", "plain"];
 
+    /// <summary>Whether the plain server takes turns with Redis.</summary>
+    private bool IsBesideRedis { get; init; }
+
+    /// <summary>The program of the plain server for a released SDK, or null for the current build.</summary>
+    private string? ReleasedServer { get; init; }
+
     /// <summary>The table of the manual that this run replaces.</summary>
     private string Section => calls switch
     {
@@ -41,12 +47,13 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
         var timeout = new Option<uint?>("--timeout") { Description = "Milliseconds for which the SDK waits for a lock or lease. The default is no limit." };
         var runs = new Option<int>("--runs") { Description = "How often the search finds the highest rate. The median is reported.", DefaultValueFactory = _ => 5 };
         Option<string?> beside = SdkBuild.BesideOption();
+        Option<string?> besideServer = SdkBuild.BesideServerOption();
         Option<double> seconds = CommonOptions.Seconds(8);
         Option<bool> jit = CommonOptions.Jit();
         Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("arrivals", "Measure requests that arrive at a fixed rate, on fast and slow disks.")
         {
-            systems, calls, delays, rates, runs, instances, hold, timeout, beside, warmUp, seconds, jit, markdown,
+            systems, calls, delays, rates, runs, instances, hold, timeout, beside, besideServer, warmUp, seconds, jit, markdown,
         };
         command.Add(DrawCommand.Create());
         command.SetAction(async (arguments, _) =>
@@ -58,13 +65,19 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
             using FsyncDelay? slowDisk = FsyncDelay.For(added);
             var table = new ArrivalTable(
                 slowDisk, added, arguments.GetValue(rates)!, Math.Max(1, arguments.GetValue(runs)),
-                TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp)), held);
+                TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp)), held)
+            {
+                DrawsChart = arguments.GetValue(markdown),
+            };
+            string[] chosen = arguments.GetValue(systems)!;
             var run = new ArrivalsCommand(
                 table, slowDisk, SdkBuild.CurrentAnd(arguments.GetValue(beside)), arguments.GetValue(calls)!, arguments.GetValue(instances),
-                held, arguments.GetValue(timeout) is { } limit ? TimeSpan.FromMilliseconds(limit) : null);
-
-            // The plain server also runs at a rate that depends on Redis's result.
-            foreach (string system in arguments.GetValue(systems)!.OrderBy(static system => system == "plain"))
+                held, arguments.GetValue(timeout) is { } limit ? TimeSpan.FromMilliseconds(limit) : null)
+            {
+                IsBesideRedis = chosen.Contains("plain") && chosen.Contains("redis"),
+                ReleasedServer = arguments.GetValue(besideServer),
+            };
+            foreach (string system in chosen.Where(system => system != "plain" || !run.IsBesideRedis))
                 await run.MeasureSystemAsync(system);
 
             table.Table.Show();
@@ -85,7 +98,7 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
     {
         "redis" => MeasureRedisAsync(),
         "etcd" => MeasureEtcdAsync(),
-        "plain" => MeasurePlainAsync(),
+        "plain" => MeasurePlainAsync(peers: []),
         "apache" => MeasureTlsAsync(KnownServers.ApacheName, EnsembleProcesses.Size),
         "one-server" => MeasureTlsAsync($"{KnownServers.CoordinationName}, one server, TLS", size: 1),
         _ => MeasureTlsAsync(KnownServers.CoordinationName, EnsembleProcesses.Size),
@@ -96,63 +109,82 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
         using var cluster = new EtcdCluster(EnsembleProcesses.Size, usesTls: true, disk);
         using EtcdLockClient client = cluster.Connect();
         long lease = await client.GrantLeaseAsync();
-        await results.AddAsync(
+        await results.AddAsync(new ArrivalSubject(
             $"etcd {cluster.Version}", RequestCalls.Lock, cluster.Servers,
-            id => client.HoldAsync($"orders/{id}", lease, hold), () => client.PutAsync("write", RequestCalls.Data));
+            id => client.HoldAsync($"orders/{id}", lease, hold), () => client.PutAsync("write", RequestCalls.Data)));
     }
 
     private async Task MeasureRedisAsync()
     {
         using LockSystem redis = LockSystem.Redis(isDurable: true, disk);
         await using ConnectionMultiplexer writer = await ConnectionMultiplexer.ConnectAsync(redis.Server.EndPoint.ToString());
-        foreach (int connections in new[] { instances, RedisPool * instances })
-        {
-            LockClient[] clients = [.. Enumerable.Range(0, connections).Select(_ => redis.Connect())];
-            await results.AddAsync(
-                connections == 1 ? redis.Server.Name : $"{redis.Server.Name}, {connections} connections", RequestCalls.Lock, [redis.Server],
-                id => RequestCalls.HoldAsync(clients[Math.Abs(id) % connections].AcquireAsync($"orders/{id}"), hold),
-                () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data));
-            Array.ForEach(clients, static client => client.Close());
-        }
+        LockClient[][] pools = [Connect(instances), Connect(RedisPool * instances)];
+        ArrivalSubject[] subjects = Array.ConvertAll(pools, clients => new ArrivalSubject(
+            clients.Length == 1 ? redis.Server.Name : $"{redis.Server.Name}, {clients.Length} connections", RequestCalls.Lock, [redis.Server],
+            id => RequestCalls.HoldAsync(clients[Math.Abs(id) % clients.Length].AcquireAsync($"orders/{id}"), hold),
+            () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data)));
+        await (IsBesideRedis ? MeasurePlainAsync(subjects) : results.AddAsync(subjects));
+        foreach (LockClient client in pools.SelectMany(static clients => clients))
+            client.Close();
+
+        LockClient[] Connect(int connections) => [.. Enumerable.Range(0, connections).Select(_ => redis.Connect())];
     }
 
-    private async Task MeasurePlainAsync()
+    /// <param name="peers">They take turns with the first call. They come first, because the plain server also runs at a rate that depends on them.</param>
+    private async Task MeasurePlainAsync(ArrivalSubject[] peers)
     {
         using ServerProcess server = KnownServers.Coordination(RedisComparison.PlainName, [], fsyncDelay: disk);
-        await MeasureSdkAsync(server.Name, [server], authoritiesFile: null, certificateFile: null);
+        using ServerProcess? released = ReleasedServer is null ? null : KnownServers.Standalone(server.Name, ReleasedServer, disk);
+        Target[] targets = Array.ConvertAll(sdks, sdk => new Target(server.Name, sdk, [sdk.IsCurrent ? server : released ?? server]));
+        foreach ((int index, string call) in calls.Index())
+            await MeasureSdksAsync(call, targets, index == 0 ? peers : []);
     }
 
     private async Task MeasureTlsAsync(string system, int size)
     {
         using InitEnsemble ensemble = system == KnownServers.ApacheName ? InitEnsemble.Apache(disk) : InitEnsemble.Coordination(disk, size);
         ServerProcess leader = ensemble.AwaitLeader();
-        await MeasureSdkAsync(system, [.. ensemble.Servers.OrderBy(server => server == leader)], ensemble.AuthoritiesFile, ensemble.CertificateFile);
-    }
-
-    private async Task MeasureSdkAsync(string system, ServerProcess[] followersFirst, string? authoritiesFile, string? certificateFile)
-    {
+        ServerProcess[] servers = [.. ensemble.Servers.OrderBy(server => server == leader)];
+        Target[] targets =
+        [
+            .. from sdk in sdks
+               where sdk.IsCurrent || system != KnownServers.ApacheName
+               select new Target(system, sdk, servers, ensemble.AuthoritiesFile, ensemble.CertificateFile),
+        ];
         foreach (string call in calls)
+            await MeasureSdksAsync(call, targets, connected: []);
+    }
+
+    /// <summary>Connects to each target, and then measures them in turns with those that are already connected.</summary>
+    private async Task MeasureSdksAsync(string call, Target[] targets, ArrivalSubject[] connected)
+    {
+        if (targets is not [var (system, sdk, servers, authoritiesFile, certificateFile), .. var others])
         {
-            foreach (SdkBuild sdk in sdks.Where(sdk => sdk.IsCurrent || system != KnownServers.ApacheName))
-                await MeasureCallAsync(call, sdk);
+            await results.AddAsync(connected);
+            return;
         }
 
-        async Task MeasureCallAsync(string call, SdkBuild sdk)
+        ServiceProvider[] applications = [.. Enumerable.Range(0, instances).Select(i => sdk.Bind(RequestCalls.Connect)(
+            servers[i % servers.Length].EndPoint.ToString(), authoritiesFile, certificateFile))];
+        try
         {
-            ServiceProvider[] applications = [.. Enumerable.Range(0, instances).Select(i => sdk.Bind(RequestCalls.Connect)(
-                followersFirst[i % followersFirst.Length].EndPoint.ToString(), authoritiesFile, certificateFile))];
-            try
+            Func<long, Task>[] requests =
+                await Task.WhenAll(applications.Select(application => sdk.Bind(RequestCalls.PrepareAsync)(call, application, hold, timeout)));
+            Func<long, Task> write = await sdk.Bind(RequestCalls.PrepareAsync)("write", applications[0], hold, timeout);
+            var subject = new ArrivalSubject(sdk.NameOn(system), call, servers, id => requests[Math.Abs(id) % instances](id), () => write(0))
             {
-                Func<long, Task>[] requests =
-                    await Task.WhenAll(applications.Select(application => sdk.Bind(RequestCalls.PrepareAsync)(call, application, hold, timeout)));
-                Func<long, Task> write = await sdk.Bind(RequestCalls.PrepareAsync)("write", applications[0], hold, timeout);
-                await sdk.Bind(RequestCalls.LeadAsync)(applications[0], () => results.AddAsync(
-                    sdk.NameOn(system), call, followersFirst, id => requests[Math.Abs(id) % instances](id), () => write(0)));
-            }
-            finally
-            {
-                await Task.WhenAll(applications.Select(static application => application.DisposeAsync().AsTask()));
-            }
+                CleansUpLater = true,
+            };
+            await sdk.Bind(RequestCalls.LeadAsync)(
+                applications[0], sdk.IsCurrent ? "/leader" : "/released-leader", () => MeasureSdksAsync(call, others, [.. connected, subject]));
+        }
+        finally
+        {
+            await Task.WhenAll(applications.Select(static application => application.DisposeAsync().AsTask()));
         }
     }
+
+    /// <summary>An SDK and the servers that it uses, in plain text if the files are null.</summary>
+    private sealed record Target(
+        string System, SdkBuild Sdk, ServerProcess[] FollowersFirst, string? AuthoritiesFile = null, string? CertificateFile = null);
 }

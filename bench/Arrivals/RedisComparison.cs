@@ -10,7 +10,7 @@ internal static class RedisComparison
 
     private const double P99Target = 1.5;
 
-    private static readonly (int Delay, double Ratio)[] RateTargets = [(0, 0.55), (5, 0.9)];
+    private static readonly (int Delay, double Ratio)[] RateTargets = [(0, 1), (5, 1)];
 
     /// <summary>The rate at which the comparison needs a system's p99 on the local disk, or null if it needs none.</summary>
     /// <param name="earlier">The curves that were measured before this system.</param>

@@ -30,11 +30,11 @@ internal static class RequestCalls
         .AddCacheInvalidation("/invalidation").AddLocks().Services.BuildServiceProvider();
 
     /// <summary>Holds a lock during the load. It stands for the application's leadership, which no load may cost it.</summary>
-    public static async Task LeadAsync(IServiceProvider services, Func<Task> load)
+    public static async Task LeadAsync(IServiceProvider services, string path, Func<Task> load)
     {
         // A task of its own takes the lock. Otherwise every lock of the load would be nested in it.
         await using IDistributedLockHandle leadership =
-            await Task.Run(async () => await services.GetRequiredService<ICoordinationClient>().CreateLock("/leader").AcquireAsync());
+            await Task.Run(async () => await services.GetRequiredService<ICoordinationClient>().CreateLock(path).AcquireAsync());
         await load();
         if (!await leadership.ConfirmAsync())
             throw new InvalidOperationException("The application lost its session.");

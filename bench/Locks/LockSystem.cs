@@ -28,6 +28,18 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
         return new(ensemble.AwaitLeader(), () => Wrap(ensemble.Connect(ensemble.Servers[clients++ % ensemble.Servers.Count])));
     }
 
+    /// <summary>Like the other overloads, for any build of the SDK. It uses TLS if the files are given.</summary>
+    public static LockSystem Sdk(SdkBuild sdk, IReadOnlyList<ServerProcess> servers, string? authoritiesFile = null, string? certificateFile = null)
+    {
+        int clients = 0;
+        return new(servers[0], () =>
+        {
+            (Func<string, ValueTask<IAsyncDisposable>> acquire, Action close) =
+                sdk.Bind(Open)(servers[clients++ % servers.Count].EndPoint.ToString(), authoritiesFile, certificateFile);
+            return new(acquire, close);
+        });
+    }
+
     /// <summary>DistributedLock.Redis. A durable server fsyncs every write.</summary>
     public static LockSystem Redis(bool isDurable, FsyncDelay? fsyncDelay = null)
     {
@@ -58,6 +70,13 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
     public LockClient Connect() => connect();
 
     public void Dispose() => server.Dispose();
+
+    private static (Func<string, ValueTask<IAsyncDisposable>> Acquire, Action Close) Open(string address, string? authoritiesFile, string? certificateFile)
+    {
+        LockClient client = Wrap(CoordinationClient.Create(address, options =>
+            (options.Tls.Enabled, options.Tls.AuthoritiesFile, options.Tls.CertificateFile) = (certificateFile is not null, authoritiesFile, certificateFile)));
+        return (client.AcquireAsync, client.Close);
+    }
 
     private static LockClient Wrap(CoordinationClient client) =>
         new(async name => await client.CreateLock($"/locks/{name}").AcquireAsync(), client.Dispose);

@@ -30,16 +30,27 @@ internal static class LocksCommand
             AllowMultipleArgumentsPerToken = true,
             DefaultValueFactory = _ => [.. Enumerable.Range(1, Rows.Length)],
         };
+        Option<string?> beside = SdkBuild.BesideOption();
+        Option<string?> besideServer = SdkBuild.BesideServerOption();
         Option<bool> jit = CommonOptions.Jit();
         Option<bool> markdown = CommonOptions.Markdown();
-        var command = new Command("locks", "Compare locks with DistributedLock on Redis and PostgreSQL.") { runs, seconds, rows, jit, markdown };
+        var command = new Command("locks", "Compare locks with DistributedLock on Redis and PostgreSQL, or with a release.")
+        {
+            runs, seconds, rows, beside, besideServer, jit, markdown,
+        };
         command.Add(LockCostsCommand.Create([.. Rows.Select(static row => row.Workload)]));
         command.SetAction(async (arguments, _) =>
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
-            Table table = await MeasureAsync(
-                arguments.GetValue(rows)!, arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+            (int[] chosen, TimeSpan duration) = (arguments.GetValue(rows)!, TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+            if (arguments.GetValue(beside) is { } release)
+            {
+                (await CompareAsync(SdkBuild.CurrentAnd(release), arguments.GetValue(besideServer), chosen, arguments.GetValue(runs), duration)).Show();
+                return;
+            }
+
+            Table table = await MeasureAsync(chosen, arguments.GetValue(runs), duration);
             table.Show();
             if (arguments.GetValue(markdown))
                 BenchmarkPage.Replace("locks", $"Medians of {arguments.GetValue(runs)} runs of {arguments.GetValue(seconds)} s.", table);
@@ -65,18 +76,8 @@ internal static class LocksCommand
         };
         foreach ((LockWorkload workload, int peer, double target) in Rows.Where((_, index) => rows.Contains(index + 1)))
         {
-            foreach (LockSystem system in systems)
-                await workload.WarmUpAsync(system);
-
-            // The systems take turns, so that a slow period of the machine affects them all.
-            List<LockRun>[] results = [.. systems.Select(static _ => new List<LockRun>())];
-            for (int run = 0; run < runs; run++)
-            {
-                foreach ((int index, LockSystem system) in systems.Index())
-                    results[index].Add(await workload.RunAsync(system, duration));
-            }
-
-            double[] rates = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.PerSecond)))];
+            List<LockRun>[] results = await TakeTurnsAsync(workload, systems, runs, duration);
+            double[] rates = Array.ConvertAll(results, MedianRate);
             double ratio = rates[0] / rates[peer];
             double[] waits = [.. results.Select(static result => Trials.MedianOf(result.Select(static run => run.LongestWait.TotalSeconds)))];
             string[] Cells(int own) =>
@@ -91,4 +92,46 @@ internal static class LocksCommand
 
         return table;
     }
+
+    private static async Task<Table> CompareAsync(SdkBuild[] sdks, string? releasedServer, int[] rows, int runs, TimeSpan duration)
+    {
+        using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
+        using ServerProcess? released = releasedServer is null ? null : KnownServers.Standalone(server.Name, releasedServer);
+        using InitEnsemble ensemble = InitEnsemble.Coordination(usesTls: true);
+        ensemble.AwaitLeader();
+        (string Name, LockSystem[] Systems)[] pairs =
+        [
+            ("Standalone", Array.ConvertAll(sdks, sdk => LockSystem.Sdk(sdk, [sdk.IsCurrent ? server : released ?? server]))),
+            ("Three members, TLS", Array.ConvertAll(sdks, sdk => LockSystem.Sdk(sdk, ensemble.Servers, ensemble.AuthoritiesFile, ensemble.CertificateFile))),
+        ];
+        var table = new Table("Lock cycles per second (medians)", "Workload", "Servers", "This build", "The release", "Ratio");
+        foreach ((LockWorkload workload, _, _) in Rows.Where((_, index) => rows.Contains(index + 1)))
+        {
+            foreach ((string name, LockSystem[] systems) in pairs)
+            {
+                double[] rates = Array.ConvertAll(await TakeTurnsAsync(workload, systems, runs, duration), MedianRate);
+                table.Add(workload.Title, name, Table.Number(rates[0]), Table.Number(rates[1]), Table.Ratio(rates[0] / rates[1]));
+            }
+        }
+
+        return table;
+    }
+
+    /// <summary>The systems take turns, so that a slow period of the machine affects them all.</summary>
+    private static async Task<List<LockRun>[]> TakeTurnsAsync(LockWorkload workload, LockSystem[] systems, int runs, TimeSpan duration)
+    {
+        foreach (LockSystem system in systems)
+            await workload.WarmUpAsync(system);
+
+        List<LockRun>[] results = [.. systems.Select(static _ => new List<LockRun>())];
+        for (int run = 0; run < runs; run++)
+        {
+            foreach ((int index, LockSystem system) in systems.Index())
+                results[index].Add(await workload.RunAsync(system, duration));
+        }
+
+        return results;
+    }
+
+    private static double MedianRate(List<LockRun> runs) => Trials.MedianOf(runs.Select(static run => run.PerSecond));
 }

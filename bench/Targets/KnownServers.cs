@@ -54,10 +54,10 @@ internal static class KnownServers
     }
 
     /// <summary>Starts a published server with the default settings.</summary>
-    public static ServerProcess Standalone(string name, string program)
+    public static ServerProcess Standalone(string name, string program, FsyncDelay? fsyncDelay = null)
     {
         string directory = NewDirectory("ours");
-        return ServerProcess.Start(name, directory, port => Command([program, WriteConfiguration(directory, port, [])]));
+        return ServerProcess.Start(name, directory, port => FsyncDelay.Add(Command([program, WriteConfiguration(directory, port, [])]), fsyncDelay));
     }
 
     /// <summary>Starts the stub server in its own process.</summary>

@@ -32,6 +32,11 @@ internal sealed class SdkBuild
         return option;
     }
 
+    public static Option<string?> BesideServerOption() => new("--beside-server")
+    {
+        Description = "The program of the standalone server for the SDK of --beside. The default is the current build.",
+    };
+
     public static SdkBuild[] CurrentAnd(string? release) => release is null ? [new(null)] : [new(null), new(release)];
 
     public string NameOn(string servers) => IsCurrent ? servers : $"{servers}, SDK {_release}";
