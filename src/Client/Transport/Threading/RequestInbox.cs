@@ -16,6 +16,8 @@ internal sealed class RequestInbox(WakeUp wake)
     private bool _isStarted;
     private bool _isClosed;
 
+    public InboxPolling Polling { get; } = new();
+
     public bool IsEmpty
     {
         get
