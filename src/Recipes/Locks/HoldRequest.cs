@@ -46,8 +46,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public async Task<Hold?> AcquireAsync(LockCall call, IProgress<int>? position, CancellationToken cancellationToken)
     {
         WaitNotes notes = PerClient<WaitNotes>.Of(context);
-        using var permit = new Permit(Queue, Count: 1, cancellationToken);
-        if (!IsAdmitted && !await Admission.AdmitAsync(call, permit))
+        using Permit? permit = call.Limit.Length == Timeout.InfiniteTimeSpan ? null : new(Queue, Count: 1, cancellationToken);
+        if (permit is not null && !IsAdmitted && !await Admission.AdmitAsync(call, permit))
             return null;
         LockScope.WarnIfHeld(context, Queue);
         call.Span.BeginStep(Queue.Path);
@@ -63,7 +63,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             try
             {
                 using IDisposable? space = needsSpace ? await notes.WithdrawAsync(context.Client, cancellationToken) : null;
-                if (await Admission.TakeSlotAsync(call, permit) is not { } slot)
+                if (await Admission.TakeSlotAsync(call, Queue.Path, permit, cancellationToken) is not { } slot)
                     return null;
                 using var entry = ContenderEntry.Begin(context, Queue, slot, call, identity, MaximumHoldTime);
                 Znode znode = await entry.CreateAsync(cancellationToken);
@@ -99,7 +99,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 throw new OperationCanceledException(cancellationToken);
             if (hold is not null || outcome == WaitOutcome.Behind)
             {
-                permit.HasAcquired = hold is not null;
+                permit?.HasAcquired = hold is not null;
                 return hold;
             }
 

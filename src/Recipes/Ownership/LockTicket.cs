@@ -32,7 +32,7 @@ internal sealed class LockTicket : IDisposable
 
     public static LockTicket Begin()
     {
-        LockTicket[] live = Array.FindAll(Flow.Value ?? [], static ticket => ticket.IsLive);
+        LockTicket[] live = Flow.Value is { } earlier ? Array.FindAll(earlier, static ticket => ticket.IsLive) : [];
         var ticket = new LockTicket(live.Length == 0 && !LockScope.HasHolds ? [] : HoldsOf(live));
         Flow.Value = [.. live.Length < MaxLocks ? live : WithoutOne(live), ticket];
         return ticket;
@@ -44,7 +44,8 @@ internal sealed class LockTicket : IDisposable
     public void Add(Hold hold) => ImmutableInterlocked.Update(
         ref _own, static (own, added) => (own.Length < MaxLocks ? own : own.RemoveAt(0)).Add(added), hold);
 
-    public void Remove(Hold hold) => ImmutableInterlocked.Update(ref _own, static (own, released) => own.Remove(released), hold);
+    public void Remove(Hold hold) => ImmutableInterlocked.Update(
+        ref _own, static (own, released) => own is [var only] && only == released ? [] : own.Remove(released), hold);
 
     /// <summary>Ends the call. The ticket keeps the locks that the call acquired until they are released.</summary>
     public void Dispose() => _outer = null;

@@ -16,12 +16,13 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>The longest timer interval. Timers accept at most 49 days, so a longer timeout is measured in several steps.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromDays(30);
 
-    private readonly Lock _gate = new();
     private readonly RecipeContext _context;
     private readonly TimeSpan _timeout;
     private readonly TimeSpan? _outageTimeout;
     private readonly CancellationToken _canceled;
     private readonly long _began;
+
+    // Null without a timeout. Otherwise it is also the lock for the timer's state.
     private readonly CancellationTokenSource? _elapsed;
     private readonly CancellationTokenSource? _requests;
     private readonly ITimer? _timer;
@@ -150,7 +151,7 @@ internal sealed class WaitLimit : IDisposable
         if (!HasElapsed)
             return;
 
-        lock (_gate)
+        lock (_elapsed!)
         {
             if (!_isDisposed)
                 Arm(OperationTimeout);
@@ -159,19 +160,22 @@ internal sealed class WaitLimit : IDisposable
 
     public void Dispose()
     {
-        lock (_gate)
+        if (_elapsed is null)
+            return;
+
+        lock (_elapsed)
         {
             _isDisposed = true;
             _timer?.Dispose();
             _requests?.Dispose();
-            _elapsed?.Dispose();
+            _elapsed.Dispose();
         }
     }
 
     // Use CancelAsync, so that cancellation callbacks run on the thread pool and not under the lock.
     private void OnTimer()
     {
-        lock (_gate)
+        lock (_elapsed!)
         {
             if (_isDisposed)
                 return;
@@ -197,7 +201,7 @@ internal sealed class WaitLimit : IDisposable
                 Arm(left);
             else
                 _ = _requests!.CancelAsync();
-            _ = _elapsed!.CancelAsync();
+            _ = _elapsed.CancelAsync();
         }
     }
 

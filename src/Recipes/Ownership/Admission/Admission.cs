@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Recipes;
 
 /// <summary>Decides when one client's calls may create a znode. It never decides which call holds a lock.</summary>
@@ -35,18 +37,19 @@ internal sealed class Admission
     }
 
     /// <summary>Waits in the client's backlog. A call whose timeout elapses there must be admitted again, and gets null if it is not.</summary>
-    public async ValueTask<EntryWindow.Slot?> TakeSlotAsync(LockCall call, Permit permit)
+    /// <param name="permit">Null only for a call without a timeout.</param>
+    public async ValueTask<EntryWindow.Slot?> TakeSlotAsync(LockCall call, ZnodePath path, Permit? permit, CancellationToken cancellationToken)
     {
         if (call.HasEntered)
             return new();
         if (!call.Limit.HasElapsed)
         {
-            if (await _window.TakeAsync(call.Context, permit.Queue.Path, call.Limit.Elapsed, permit.Canceled) is { } slot)
+            if (await _window.TakeAsync(call.Context, path, call.Limit.Elapsed, cancellationToken) is { } slot)
                 return slot;
-            if (!await AdmitAsync(call, permit))
+            if (!await AdmitAsync(call, permit!))
                 return null;
         }
 
-        return await _window.TakeAsync(call.Context, permit.Queue.Path, elapsed: CancellationToken.None, permit.Canceled);
+        return await _window.TakeAsync(call.Context, path, elapsed: CancellationToken.None, cancellationToken);
     }
 }

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
 {
-    private readonly Lock _gate = new();
+    // Also the lock for the queue's state. Every lock name has a queue, so a separate object would add to the cost of each.
     private readonly LinkedList<LocalWaiter> _waiters = new();
     private RushPlan? _rush;
     private SharedListing? _listing;
@@ -33,7 +33,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     {
         get
         {
-            lock (_gate)
+            lock (_waiters)
                 return _waiters.Count;
         }
     }
@@ -42,7 +42,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     {
         get
         {
-            lock (_gate)
+            lock (_waiters)
                 return _waiters.First?.Value;
         }
     }
@@ -56,7 +56,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <summary>Adds a waiter whose znode exists, and returns its <see cref="LocalWaiter.JoinedAt"/>.</summary>
     public long Add(LinkedListNode<LocalWaiter> node, long czxid)
     {
-        lock (_gate)
+        lock (_waiters)
         {
             // Insert in czxid order, because the continuations of create responses can run out of order.
             LinkedListNode<LocalWaiter>? before = _waiters.Last;
@@ -75,7 +75,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     public LocalWaiter? Remove(LinkedListNode<LocalWaiter> node)
     {
         LocalWaiter? next = null;
-        lock (_gate)
+        lock (_waiters)
         {
             if (node.List is not null)
             {
@@ -94,7 +94,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <inheritdoc cref="RushPlan.RequestOvertime"/>
     public TimeSpan? RequestOvertime(LocalWaiter waiter, TimeSpan timeout, TimeSpan elapsed)
     {
-        lock (_gate)
+        lock (_waiters)
             return (_rush ??= new(_waiters)).RequestOvertime(waiter, timeout, elapsed);
     }
 
@@ -102,14 +102,14 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <param name="check">Its result is the sequence number up to which it has updated the cached listing, or null if it failed.</param>
     public Task<int?> ShareCheck(Task<int?> check)
     {
-        lock (_gate)
+        lock (_waiters)
             return _check is { IsCompleted: false } ? _check : _check = check;
     }
 
     /// <summary>Finds the nearest blocker before a sequence number. Returns false if the cached listing is older than the waiter.</summary>
     public bool TryFindBlocker(LocalWaiter waiter, int sequence, out string? blocker)
     {
-        lock (_gate)
+        lock (_waiters)
         {
             blocker = _listing?.NearestBefore(sequence);
             return _listing?.Stamp > waiter.JoinedAt;
@@ -118,7 +118,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
 
     public Contender? PredecessorOf(LinkedListNode<LocalWaiter> node)
     {
-        lock (_gate)
+        lock (_waiters)
             return node.Previous?.Value.Contender;
     }
 
@@ -128,7 +128,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// </summary>
     public Task PendingListingFor(LocalWaiter waiter)
     {
-        lock (_gate)
+        lock (_waiters)
         {
             return _listings == 0 || _listing?.Stamp > waiter.JoinedAt
                 ? Task.CompletedTask
@@ -141,21 +141,21 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// </summary>
     public (SharedListing Listing, List<int> Blockers)? BlockersOf(LocalWaiter waiter)
     {
-        lock (_gate)
+        lock (_waiters)
             return _listing?.Stamp > waiter.JoinedAt && _listing.Ahead(waiter.Contender!.Sequence) is { } ahead ? (_listing, ahead) : null;
     }
 
     /// <inheritdoc cref="SharedListing.TryRemove"/>
     public bool TryRemove(SharedListing listing, int index)
     {
-        lock (_gate)
+        lock (_waiters)
             return listing.TryRemove(index);
     }
 
     /// <summary>Records that a listing is in flight and returns its logical timestamp. Call <see cref="EndListing"/> afterward.</summary>
     public long BeginListing()
     {
-        lock (_gate)
+        lock (_waiters)
         {
             _listings++;
             return ++_clock;
@@ -164,7 +164,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
 
     public void Share(SharedListing? listing)
     {
-        lock (_gate)
+        lock (_waiters)
         {
             if (listing?.Stamp > (_listing?.Stamp ?? 0))
                 _listing = listing;
@@ -173,7 +173,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
 
     public void EndListing()
     {
-        lock (_gate)
+        lock (_waiters)
         {
             _listings--;
             _listed?.SetResult();
