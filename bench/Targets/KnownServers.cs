@@ -57,7 +57,8 @@ internal static class KnownServers
     public static ServerProcess Standalone(string name, string program, FsyncDelay? fsyncDelay = null)
     {
         string directory = NewDirectory("ours");
-        return ServerProcess.Start(name, directory, port => FsyncDelay.Add(Command([program, WriteConfiguration(directory, port, [])]), fsyncDelay));
+        return ServerProcess.Start(name, directory, port =>
+            FsyncDelay.Add(Command([Path.GetFullPath(program), WriteConfiguration(directory, port, [])]), fsyncDelay));
     }
 
     /// <summary>Starts the stub server in its own process.</summary>
