@@ -62,9 +62,9 @@ public sealed record CreateOptions
     /// <see cref="PersistentParents"/>.
     /// </summary>
     /// <remarks>
-    /// The client creates the missing parents as containers in the same round trip as the znode. It deletes those that it created under
-    /// this path when they have been empty and unused for about a second, or ten seconds if other clients have used them. It never deletes
-    /// this path itself, or a parent whose data or ACL was changed.
+    /// The missing parents are created as containers in the same round trip as the znode. Those under this path are deleted when they have
+    /// been empty for about a second, or up to ten seconds if they were used again. This path itself, and a parent whose data or ACL was
+    /// changed, stay as ordinary containers.
     /// </remarks>
     public ZnodePath? TemporaryParentsUnder { get; init; }
 

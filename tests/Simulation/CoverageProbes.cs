@@ -26,6 +26,7 @@ internal static class CoverageProbes
         "CannotFollow", "CannotLead", "NoQuorum", "QuorumLost", "growth-refused",
         "ForeignMember", "disk-foreign", "elected-beside-stranger", "identity-chosen", "log-damaged", "member-repaired", "snapshot-damaged",
         "started-without-files", "ExcludedAsForeign", "power-lost-ahead-of-disk", "snapshot-waits-for-log",
+        "entry-created-parents", "entry-listed", "idle-parents-deleted",
     ];
 
     /// <summary>Probes that every batch of 1,000 runs must hit.</summary>

@@ -21,6 +21,18 @@ internal sealed class AclSelector(DefaultAccess general, Func<ZnodePath, IReadOn
     public IReadOnlyList<Acl> For(ZnodePath path, IReadOnlyList<Acl>? wanted) =>
         (wanted ?? choose?.Invoke(path)) is { } own ? [.. own] : _general;
 
+    /// <summary>Returns the ACLs of a znode's parents from the nearest upward, or null if they equal the znode's own.</summary>
+    public IReadOnlyList<Acl>[]? ForParents(ZnodePath parent, int levels, IReadOnlyList<Acl>? wantedForChild)
+    {
+        if (choose is null && wantedForChild is null)
+            return null;
+
+        var acls = new IReadOnlyList<Acl>[levels];
+        for (int level = 0; level < levels; level++, parent = parent.Parent)
+            acls[level] = For(parent, wanted: null);
+        return acls;
+    }
+
     /// <summary>Returns a selector with which other applications can read this one's services under a path, and add their own.</summary>
     public AclSelector Sharing(ZnodePath shared) => new(DefaultAccess.Everyone, path =>
     {

@@ -40,6 +40,17 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
             expected |= ExpectedErrors.Absent;
         ZnodePath? kept = options.PersistentParents || path.IsRoot ? default(ZnodePath?) : options.TemporaryParentsUnder;
         ZnodePath parent = options.ListSiblings || kept is not null ? path.Parent : default;
+        if (kept is { } under && !isRetry && loop.IsOfferedEntries && parent.Value.Length <= MaxPipelinedPath
+            && QueueEntryCall.TryCreate(this, path, data, options, parent, under) is { } entry)
+        {
+            entry.CancelWith(cancellationToken);
+            return new(MeasureAsync("create", path, entry, entry.Task, expected), List: null, parent, this)
+            {
+                Entry = entry,
+                RefusesValuesInParents = options.RefuseValuesInParents,
+            };
+        }
+
         SiblingsCall? list = options.ListSiblings ? new(paths.ToServer(parent), parent) : null;
         AwaitedRequest<Reply<Create2Response>> create =
             Requests.Create(paths.ToServer(path), data, options, access.For(path, options.Acl), path, list);

@@ -187,6 +187,7 @@ internal sealed class ServerConnection : IWatchedConnection, IDisposable
         var writer = new JuteWriter(_output);
         request.Write(ref writer);
         writer.WriteInt32(StopNotice.OptIn);
+        writer.WriteInt32(QueueEntry.OptIn);
         writer.Flush();
         _output.EndFrame(mark);
     }

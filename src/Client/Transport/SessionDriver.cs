@@ -266,6 +266,8 @@ internal sealed class SessionDriver(
     private void HandleFrame(ServerConnection connection, ReadOnlySpan<byte> frame)
     {
         TimeSpan now = _clock.Now;
+        if (requests.TryTakeEntryNotice(frame))
+            return;
         if (StopNotice.Matches(frame))
         {
             connection.IsServerStopping = true;
@@ -277,7 +279,7 @@ internal sealed class SessionDriver(
         var reader = new JuteReader(frame);
         if (connection.Stage == ConnectionStage.Handshaking)
         {
-            EndHandshake(connection, ConnectResponse.Read(ref reader), now);
+            EndHandshake(connection, requests.ReadHandshake(ref reader), now);
             return;
         }
 

@@ -78,6 +78,9 @@ internal sealed class SessionLoop
     /// <summary>The registered watches. Change them only under the I/O lock, for example in an action passed to <see cref="Post"/>.</summary>
     public WatchRegistry Watches => _requests.Watches;
 
+    /// <inheritdoc cref="RequestPipeline.IsOfferedEntries"/>
+    public bool IsOfferedEntries => _requests.IsOfferedEntries;
+
     public ConnectFailures Failures => _connector.Failures;
 
     public TlsSettings? Tls => _connector.Tls;

@@ -17,10 +17,16 @@ internal readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion,
     public const int ApacheVersion = 0x10000;
 
     /// <summary>
-    /// The protocol version that Coordination servers send, and use to recognize each other. Apache ZooKeeper servers accept
+    /// The lowest protocol version by which Coordination servers recognize each other. Apache ZooKeeper servers accept
     /// <see cref="ApacheVersion"/> and all later versions.
     /// </summary>
     public const int OwnVersion = 0x10003;
+
+    /// <summary>The protocol version of a server that, as the leader, handles a <see cref="QueueEntry"/>.</summary>
+    public const int QueueEntryVersion = 0x10004;
+
+    /// <summary>The protocol version that this release sends.</summary>
+    public const int LatestVersion = QueueEntryVersion;
 
     /// <summary>Gets a value indicating whether the learner is a Coordination server.</summary>
     public bool IsOwn => ProtocolVersion >= OwnVersion;

@@ -24,6 +24,9 @@ internal readonly record struct PeerStatus(
 {
     /// <summary>The observer master from which this observer learns, if any.</summary>
     public long? Master { get; init; }
+
+    /// <summary>The lowest protocol version of this member, its leader and any observer master, or 0 until established.</summary>
+    public int SharedVersion { get; init; }
 }
 
 /// <summary>

@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>Handles the four create requests: create, create2 (returns the stat), createContainer and createTTL.</summary>
-internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
+internal class CreateOperation(OpCode code) : WriteOperation(code)
 {
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller)

@@ -10,9 +10,11 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
     public override bool ConsumesZxidWhenMalformed => true;
 
     /// <inheritdoc/>
-    public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller)
+    public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller) =>
+        Prepare(Decode(ref request), pending, caller);
+
+    public static MultiTransaction Prepare(IReadOnlyList<MultiOperation> operations, PendingChanges pending, ICaller caller)
     {
-        IReadOnlyList<MultiOperation> operations = Decode(ref request);
         var records = new TransactionRecord[operations.Count];
         bool failed = false;
         int firstGrowing = -1;

@@ -50,6 +50,9 @@ internal sealed class NamespaceTraffic
         usage.Reads.Add(path.Length + replySize - ReplyHeader.Size);
     }
 
+    /// <summary>Counts a listing in the response to a write as a read.</summary>
+    public void AddListing(ReadOnlySpan<char> path, int size) => Of(path)?.Reads.Add(path.Length + size);
+
     /// <summary>Counts the creates, updates and deletes of an applied transaction.</summary>
     public void AddWrite(TransactionRecord record)
     {
@@ -86,13 +89,15 @@ internal sealed class NamespaceTraffic
         return usage;
     }
 
-    private void AddWrite(string path, byte[]? data)
+    private void AddWrite(string path, byte[]? data) => Of(path)?.Writes.Add(path.Length + (data?.Length ?? 0));
+
+    private Usage? Of(ReadOnlySpan<char> path)
     {
         if (path.Length < 2)
-            return;
+            return null;
 
-        ReadOnlySpan<char> name = path.AsSpan(1, (path.IndexOf('/', 1) is > 0 and var end ? end : path.Length) - 1);
-        Find(name.Length <= MaxNameLength ? name : OtherKey).Writes.Add(path.Length + (data?.Length ?? 0));
+        ReadOnlySpan<char> name = path[1..].IndexOf('/') is >= 0 and var length ? path.Slice(1, length) : path[1..];
+        return Find(name.Length <= MaxNameLength ? name : OtherKey);
     }
 
     private Usage Find(ReadOnlySpan<char> name)

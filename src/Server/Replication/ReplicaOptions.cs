@@ -30,6 +30,9 @@ internal sealed record ReplicaOptions
     /// <summary>The maximum number of containers deleted per minute; <see cref="int.MaxValue"/> for no limit.</summary>
     public int ContainerMaxPerMinute { get; init; } = int.MaxValue;
 
+    /// <summary>Whether the container settings let the server delete the parents of locks as fast as clients create them.</summary>
+    public bool DeletesIdleParents => ContainerCheckIntervalMilliseconds > 0 && ContainerMaxPerMinute == int.MaxValue;
+
     /// <summary>How long a container that never had a child is kept; 0 for no limit.</summary>
     public long ContainerMaxNeverUsedMilliseconds { get; init; }
 

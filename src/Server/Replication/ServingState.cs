@@ -27,6 +27,9 @@ internal sealed class ServingState(ReplicaContext context)
     /// <summary>Whether a client's write can be proposed or forwarded now.</summary>
     public bool CanAcceptWrites => IsServing && (!IsLeading || MayPropose);
 
+    /// <summary>Whether clients should send a <see cref="QueueEntry"/>. Otherwise they create and delete the parents of locks themselves.</summary>
+    public bool OffersEntries => context.Options.DeletesIdleParents && (context.IsStandalone || Status.SharedVersion >= LearnerInfo.QueueEntryVersion);
+
     /// <summary>Whether this server may accept clients. False only on a leader that has <c>leaderServes</c> turned off.</summary>
     public bool MayServe => !IsLeading || context.Options.LeaderServes;
 

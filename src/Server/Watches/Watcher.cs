@@ -32,6 +32,9 @@ internal abstract class Watcher
     /// <summary>Whether the connection has opted in to the <see cref="StopNotice"/>.</summary>
     internal bool WantsStopNotice { get; set; }
 
+    /// <summary>What the connection was last told about <see cref="QueueEntry"/>, or null if it has not opted in.</summary>
+    internal bool? IsOfferedEntries { get; set; }
+
     /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
     internal int Number { get; set; }
 

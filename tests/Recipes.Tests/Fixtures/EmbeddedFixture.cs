@@ -3,14 +3,15 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-internal sealed class EmbeddedFixture : RecipeFixture
+/// <param name="isStandard">See <see cref="FrozenTime.StartServerAsync(bool)"/>.</param>
+internal sealed class EmbeddedFixture(bool isStandard = false) : RecipeFixture
 {
     private readonly List<CoordinationClient> _clients = [];
     private EmbeddedServer? _server;
 
     public override async Task<ICoordinationClient> ConnectAsync()
     {
-        _server ??= await FrozenTime.StartServerAsync();
+        _server ??= await FrozenTime.StartServerAsync(isStandard);
         var client = FrozenTime.CreateClient(_server.ConnectionString);
         _clients.Add(client);
         await client.ConnectAsync();

@@ -15,6 +15,12 @@ internal static class FrozenTime
         return EmbeddedServer.StartAsync(options, TestContext.Current.CancellationToken);
     }
 
+    /// <param name="isStandard">
+    /// Whether locks send only standard requests, as on Apache ZooKeeper. A server whose cleanup has a rate limit offers them nothing else.
+    /// </param>
+    public static ValueTask<EmbeddedServer> StartServerAsync(bool isStandard) =>
+        StartServerAsync(isStandard ? new EmbeddedServerOptions { Configure = static options => options.ContainersPerMinute = 10_000 } : null);
+
     /// <summary>
     /// Creates a client with a frozen clock. Recipes still measure its operation timeout on their own clock, usually the system's.
     /// </summary>

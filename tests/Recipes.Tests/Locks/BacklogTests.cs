@@ -9,7 +9,9 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Acquisitions that arrive faster than the servers answer wait in the process.</summary>
 public sealed class BacklogTests : IAsyncDisposable
 {
-    private const int Callers = 3 * EntryWindow.Size;
+    // Long names of one length keep the window small.
+    private static readonly int Window = EntryWindow.MaxBytes / EntryWindow.BytesOf(PathOf(0));
+    private static readonly int Callers = 3 * Window;
 
     private readonly FakeFixture _fixture = new();
 
@@ -22,13 +24,13 @@ public sealed class BacklogTests : IAsyncDisposable
         await log.Client.CreateAsync("/locks");
         log.Proxy.BlackHole(FrameDirection.ToClient);
 
-        Task<IDistributedLockHandle>[] calls = [.. Enumerable.Range(0, Callers).Select(i => log.Client.CreateLock($"/locks/{i}").AcquireAsync().AsTask())];
+        Task<IDistributedLockHandle>[] calls = [.. Enumerable.Range(0, Callers).Select(i => log.Client.CreateLock(PathOf(i)).AcquireAsync().AsTask())];
         Task<Znode> later = log.Client.CreateAsync("/later").AsTask();
         log.Proxy.Heal();
 
         long[] tokens = [.. (await Task.WhenAll(calls).WaitAsync(Hang.Limit)).Select(static handle => handle.FencingToken)];
         Assert.Equal(tokens.Order(), tokens);
-        Assert.InRange((await later).Stat.Czxid, tokens[EntryWindow.Size - 1], tokens[EntryWindow.Size]);
+        Assert.InRange((await later).Stat.Czxid, tokens[Window - 1], tokens[Window]);
     }
 
     [Fact]
@@ -45,10 +47,10 @@ public sealed class BacklogTests : IAsyncDisposable
             steps.Enqueue(step);
             return step switch { "create" => answers.WaitAsync(token), "exists" => reconnected.Task.WaitAsync(token), _ => Task.CompletedTask };
         };
-        Task[] calls = [.. Enumerable.Range(0, EntryWindow.Size + 10).Select(i => locks.CreateLock($"{i}").AcquireAsync().AsTask())];
+        Task[] calls = [.. Enumerable.Range(0, Window + 10).Select(i => locks.CreateLockAt(PathOf(i)).AcquireAsync().AsTask())];
         time.Advance(client.OperationTimeout);
         answers.Release();
-        await RecipeFixture.UntilAsync(() => steps.Count(static step => step == "create") > EntryWindow.Size, "the backlog moves");
+        await RecipeFixture.UntilAsync(() => steps.Count(static step => step == "create") > Window, "the backlog moves");
 
         client.ConnectionProblem = "The server is down.";
         answers.Release();
@@ -80,14 +82,31 @@ public sealed class BacklogTests : IAsyncDisposable
         answer.SetResult(true);
 
         await Task.WhenAny(Task.WhenAll(calls)).WaitAsync(Hang.Limit);
-        Assert.Equal(isOutage ? EntryWindow.Size : Callers, calls.Count(static call => call.IsCompletedSuccessfully));
+        Assert.Equal(isOutage ? Window : Callers, calls.Count(static call => call.IsCompletedSuccessfully));
         Assert.All(calls.Where(static call => call.IsFaulted), static call => Assert.IsType<ConnectionUnavailableException>(call.Exception!.InnerException));
 
         async Task EnterAsync()
         {
-            using EntryWindow.Slot? slot = await window.TakeAsync(context, ZnodePath.Root, default, default);
+            using EntryWindow.Slot? slot = await window.TakeAsync(context, PathOf(0), default, default);
             slot!.Sent();
             await answer.Task;
         }
     }
+
+    [Fact]
+    public async Task A_path_that_is_larger_than_the_window_enters_alone()
+    {
+        RecipeContext context = RecipeContext.Of(_fixture.NewClient());
+        var window = new EntryWindow();
+        EntryWindow.Slot? small = await window.TakeAsync(context, "/a", default, default);
+        Task<EntryWindow.Slot?> large = window.TakeAsync(context, "/" + new string('a', EntryWindow.MaxBytes), default, default).AsTask();
+        Assert.False(large.IsCompleted);
+
+        small!.Dispose();
+
+        using EntryWindow.Slot? slot = await large.WaitAsync(Hang.Limit);
+        Assert.NotNull(slot);
+    }
+
+    private static ZnodePath PathOf(int number) => "/locks/" + $"{number}".PadLeft(440, 'n');
 }

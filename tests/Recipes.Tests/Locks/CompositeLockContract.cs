@@ -86,3 +86,5 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
 public sealed class CompositeLockInMemoryTests() : CompositeLockContract(new FakeFixture());
 
 public sealed class CompositeLockOnEmbeddedServerTests() : CompositeLockContract(new EmbeddedFixture());
+
+public sealed class CompositeLockWithStandardRequestsTests() : CompositeLockContract(new EmbeddedFixture(isStandard: true));

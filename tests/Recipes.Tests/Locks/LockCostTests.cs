@@ -22,7 +22,7 @@ public sealed class LockCostTests
     [InlineData("/locks/tenant", "/locks/tenant/orders/7")]
     public async Task Acquiring_a_free_lock_takes_one_round_trip_even_if_its_parents_are_missing(string? existing, string path)
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         if (existing is not null)
             await log.Other.CreateAsync(existing, default, new() { PersistentParents = true });
 

@@ -103,6 +103,8 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
 
 public sealed class LockRunOnEmbeddedServerTests() : LockRunContract(new EmbeddedFixture());
 
+public sealed class LockRunWithStandardRequestsTests() : LockRunContract(new EmbeddedFixture(isStandard: true));
+
 public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
 {
     [Fact]

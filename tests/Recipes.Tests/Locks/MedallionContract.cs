@@ -127,3 +127,5 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
 }
 
 public sealed class MedallionOnEmbeddedServerTests() : MedallionContract(new EmbeddedFixture());
+
+public sealed class MedallionWithStandardRequestsTests() : MedallionContract(new EmbeddedFixture(isStandard: true));

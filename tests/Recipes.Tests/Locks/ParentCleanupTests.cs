@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The client deletes the empty lock parents that it created. The tests trigger this cleanup early.</summary>
+/// <summary>With standard requests, the client deletes the empty lock parents that it created. The tests trigger this cleanup early.</summary>
 public sealed class ParentCleanupTests
 {
     private const long Minute = 60_000;
@@ -15,7 +15,7 @@ public sealed class ParentCleanupTests
     [InlineData("/shop/eu")]
     public async Task Cleanup_deletes_every_created_parent_except_the_base_path_and_the_chroot(string chroot)
     {
-        await using RequestLog log = await RequestLog.StartAsync(chroot);
+        await using RequestLog log = await RequestLog.StartAsync(chroot, isStandard: true);
         var locks = new DistributedLockProvider(RecipeContext.Of(log.Client), new() { BasePath = "/app/locks" });
         await (await locks.CreateLock("tenants/1/orders/7").AcquireAsync()).DisposeAsync();
         await (await locks.CreateLock("tenants/1").AcquireAsync()).DisposeAsync();
@@ -32,7 +32,7 @@ public sealed class ParentCleanupTests
     [Fact]
     public async Task Cleanup_keeps_the_top_level_parent_of_a_lock_outside_the_base_path()
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         await (await log.Client.CreateLock("/orders/7/lock").AcquireAsync()).DisposeAsync();
 
         await SweepUntilAsync(log.Client, "/orders", 0);
@@ -43,7 +43,7 @@ public sealed class ParentCleanupTests
     [Fact]
     public async Task Cleanup_keeps_parents_that_are_in_use_modified_or_created_by_another_client()
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         await log.Other.CreateAsync("/locks/persistent", default, new() { PersistentParents = true });
         await log.Other.CreateAsync("/locks/foreign", default, new() { Kind = CreateKind.Container });
         await using IDistributedLockHandle held = await log.Client.CreateLock("/locks/held").AcquireAsync();
@@ -63,7 +63,7 @@ public sealed class ParentCleanupTests
     [Fact]
     public async Task A_parent_in_use_during_cleanup_is_deleted_later_and_fencing_tokens_keep_increasing()
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         IDistributedLock mutex = log.Client.CreateLock("/locks/a");
         IDistributedLockHandle first = await mutex.AcquireAsync();
         long token = first.FencingToken;
@@ -80,7 +80,7 @@ public sealed class ParentCleanupTests
     [Fact]
     public async Task Acquiring_a_lock_recreates_parent_znodes_that_were_just_deleted()
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         await log.Other.CreateAsync("/locks/a/b", default, new() { PersistentParents = true });
         await (await log.Client.CreateLock("/locks/a/b").AcquireAsync()).DisposeAsync();
         Assert.True((await log.Other.BeginTransaction().Delete("/locks/a/b").Delete("/locks/a").CommitAsync()).Committed);
@@ -90,18 +90,26 @@ public sealed class ParentCleanupTests
         await SweepUntilAsync(log.Client, "/locks", 0);
     }
 
-    [Fact]
-    public async Task Disposing_the_client_deletes_the_empty_lock_parents_that_it_created()
+    [Theory]
+    [InlineData(true, "/locks")]
+    [InlineData(false, "/locks")]
+    [InlineData(false, "/orders")]
+    public async Task Disposing_the_client_deletes_the_empty_lock_parents_that_it_created(bool isStandard, string root)
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: isStandard);
 
         // Retry, because a closing client waits only briefly for the server and can skip the cleanup on a busy machine.
         await RecipeFixture.UntilAsync(
             async () =>
             {
-                string path = $"/locks/{Guid.NewGuid():N}";
+                string path = $"{root}/{Guid.NewGuid():N}";
                 await using (var client = FrozenTime.CreateClient(log.Server.ConnectionString))
-                    await (await client.CreateLock(path + "/a").AcquireAsync()).DisposeAsync();
+                {
+                    await client.ConnectAsync();
+                    foreach (string name in (string[])["/a", "/a", "/b"])
+                        await (await client.CreateLock(path + name).AcquireAsync()).DisposeAsync();
+                }
+
                 return await log.Other.ExistsAsync(path) is null;
             },
             "a disposed client has deleted its parents");
@@ -112,7 +120,7 @@ public sealed class ParentCleanupTests
     [InlineData(100, true)]
     public async Task Cleanup_holds_up_writes_with_a_sync_only_if_no_write_was_just_confirmed(long quietFor, bool syncs)
     {
-        await using RequestLog log = await RequestLog.StartAsync();
+        await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         Znode parent = await log.Other.CreateAsync("/a", default, new() { Kind = CreateKind.Container });
 
         // The times are in the future, so that no background sweep finds the parent due.

@@ -157,3 +157,5 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
 public sealed class ReaderWriterInMemoryTests() : ReaderWriterContract(new FakeFixture());
 
 public sealed class ReaderWriterOnEmbeddedServerTests() : ReaderWriterContract(new EmbeddedFixture());
+
+public sealed class ReaderWriterWithStandardRequestsTests() : ReaderWriterContract(new EmbeddedFixture(isStandard: true));

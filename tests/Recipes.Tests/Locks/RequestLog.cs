@@ -42,9 +42,9 @@ internal sealed class RequestLog : IAsyncDisposable
 
     public long ResponseBytes => Interlocked.Read(ref _responseBytes);
 
-    public static async Task<RequestLog> StartAsync(string chroot = "")
+    public static async Task<RequestLog> StartAsync(string chroot = "", bool isStandard = false)
     {
-        var log = new RequestLog(await FrozenTime.StartServerAsync(), chroot);
+        var log = new RequestLog(await FrozenTime.StartServerAsync(isStandard), chroot);
         await log.Client.ConnectAsync();
         return log;
     }

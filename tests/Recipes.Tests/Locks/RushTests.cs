@@ -14,6 +14,7 @@ public sealed class RushTests : IAsyncLifetime
     private const int Callers = 300;
     private const int Leases = 10;
 
+    private static readonly int Window = EntryWindow.MaxBytes / EntryWindow.BytesOf(Path);
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Overtime = TimeSpan.FromMilliseconds(250);
 
@@ -52,14 +53,14 @@ public sealed class RushTests : IAsyncLifetime
     {
         await HoldAsync("lock");
         _log.Proxy.BlackHole(FrameDirection.ToClient);
-        Task<IAsyncDisposable?>[] waiters = await StartAsync("lock", EntryWindow.Size + Callers, Wait);
+        Task<IAsyncDisposable?>[] waiters = await StartAsync("lock", Window + Callers, Wait);
 
         _time.Advance(Wait);
-        await RecipeFixture.UntilAsync(() => _log.Requests.Count(static type => type == OpCode.GetChildren2) > 1, "the backlog counts the vacancies");
+        await RecipeFixture.UntilAsync(() => _log.Requests.Contains(OpCode.GetChildren2), "the backlog counts the vacancies");
         _log.Proxy.Heal();
 
         Assert.All(await Task.WhenAll(waiters).WaitAsync(Hang.Limit), Assert.Null);
-        Assert.InRange(Creates - EntryWindow.Size, 0, Callers / 2);
+        Assert.InRange(Creates - Window, 0, Callers / 2);
     }
 
     [Fact]

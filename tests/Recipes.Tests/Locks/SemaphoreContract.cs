@@ -239,3 +239,5 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
 public sealed class SemaphoreInMemoryTests() : SemaphoreContract(new FakeFixture());
 
 public sealed class SemaphoreOnEmbeddedServerTests() : SemaphoreContract(new EmbeddedFixture());
+
+public sealed class SemaphoreWithStandardRequestsTests() : SemaphoreContract(new EmbeddedFixture(isStandard: true));

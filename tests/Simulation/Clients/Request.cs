@@ -67,6 +67,9 @@ internal sealed class Request
     /// <summary>The operations of a multi.</summary>
     public MultiOperation[]? Parts { get; init; }
 
+    /// <summary>The record that follows a create, if any.</summary>
+    public QueueEntry? Entry { get; set; }
+
     public MemberChange? Change { get; init; }
 
     public long SentAt { get; init; }
@@ -91,7 +94,7 @@ internal sealed class Request
     /// <summary>The result that the model expects.</summary>
     public Outcome Outcome { get; set; }
 
-    /// <summary>The expected results of a multi's operations.</summary>
+    /// <summary>The expected results of a multi's operations, or of the creates of an entry that creates parents.</summary>
     public Outcome[]? PartOutcomes { get; set; }
 
     public override string ToString() => $"{Code} {Path} {Mode} v{Version}{(Change is null ? "" : $" {Change}")} of 0x{Session:x} number {Xid}";

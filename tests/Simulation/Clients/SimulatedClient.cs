@@ -31,6 +31,10 @@ internal sealed class SimulatedClient
     private bool _isStopping;
     private bool _hasAskedToClose;
     private bool _isReadOnly;
+    private bool _isOfferedEntries;
+
+    // The znode of the last queue entry, until the client deletes it.
+    private string? _entered;
 
     // Whether the current connection simulates an impostor that sends this client's session id with a wrong password.
     private bool _usesWrongPassword;
@@ -248,6 +252,8 @@ internal sealed class SimulatedClient
         using FrameBuffer frame = new();
         var writer = new JuteWriter(frame);
         new ConnectRequest(0, _seen, _timeout, Session, password, ReadOnly: _cluster.Plan.LocalSessions && _random.NextBool(500)).Write(ref writer);
+        writer.WriteInt32(StopNotice.OptIn);
+        writer.WriteInt32(QueueEntry.OptIn);
         writer.Flush();
         Send(frame.WrittenSpan.ToArray());
         return true;
@@ -356,6 +362,7 @@ internal sealed class SimulatedClient
         _timeout = response.TimeoutMilliseconds;
         _isConnected = true;
         _isReadOnly = response.ReadOnly == true;
+        _isOfferedEntries = reader.ReadBoolean();
         _watches.Connected();
         _cluster.Trace.Add(_cluster.Now, Self, "is connected", Session, _server, _isReadOnly ? "to read only" : null);
         if (!_isReadOnly)
@@ -503,6 +510,9 @@ internal sealed class SimulatedClient
             case OperationKind.Create:
                 Write(New(_random.NextBool(500) ? OpCode.Create : OpCode.Create2, CreateMode.Persistent));
                 break;
+            case OperationKind.CreateSequential when _isOfferedEntries && _random.NextBool(500):
+                EnterOrLeave();
+                break;
             case OperationKind.CreateSequential:
                 Write(New(OpCode.Create2, _random.NextBool(300) ? CreateMode.EphemeralSequential : CreateMode.PersistentSequential));
                 break;
@@ -569,6 +579,22 @@ internal sealed class SimulatedClient
     {
         _cluster.Model.Register(request);
         Send(request);
+    }
+
+    private void EnterOrLeave()
+    {
+        if (_entered is { } path)
+        {
+            _entered = null;
+            Write(NewRequest(OpCode.Delete, path));
+            return;
+        }
+
+        string parent = Path();
+        int levels = parent.Count('/') - (_random.NextBool(100) ? 1 : 0);
+        Request request = NewRequest(OpCode.Create2, parent + "/q", Value(), CreateMode.EphemeralSequential);
+        request.Entry = new(levels, levels - _random.Below(2), Acls: null, Lists: _random.NextBool(800));
+        Write(request);
     }
 
     private void Read(OperationKind operation)
@@ -672,6 +698,9 @@ internal sealed class SimulatedClient
         RequestHeader header = new(request.Xid, request.Code);
         switch (request.Code)
         {
+            case OpCode.Create2 when request.Entry is { } entry:
+                Send(header, new CreateRequest(request.Path, request.Data, Acl.Open, request.Mode), entry);
+                break;
             case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer:
                 Send(header, new CreateRequest(request.Path, request.Data, Acl.Open, request.Mode));
                 break;
@@ -720,13 +749,14 @@ internal sealed class SimulatedClient
         }
     }
 
-    private void Send<T>(RequestHeader header, T record)
+    private void Send<T>(RequestHeader header, T record, QueueEntry? entry = null)
         where T : IJuteRecord<T>
     {
         using FrameBuffer frame = new();
         var writer = new JuteWriter(frame);
         header.Write(ref writer);
         record.Write(ref writer);
+        entry?.Write(ref writer);
         writer.Flush();
         Send(frame.WrittenSpan.ToArray());
     }
@@ -847,6 +877,12 @@ internal sealed class SimulatedClient
             return;
         }
 
+        if (QueueEntry.ReadNotice(frame) is { } isOffered)
+        {
+            _isOfferedEntries = isOffered;
+            return;
+        }
+
         var reader = new JuteReader(frame);
         ReplyHeader header = ReplyHeader.Read(ref reader);
         if (header.Xid == WellKnownXid.Notification)
@@ -951,6 +987,8 @@ internal sealed class SimulatedClient
             case OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl:
                 Same(request, reader.ReadString()!, expected.Path!);
                 Same(request, ZnodeStat.Read(ref reader), expected.Stat);
+                if (request.Entry is { } entry)
+                    CheckEntry(request, entry, ref reader);
                 break;
             case OpCode.SetData or OpCode.SetAcl:
                 Same(request, ZnodeStat.Read(ref reader), expected.Stat);
@@ -961,6 +999,24 @@ internal sealed class SimulatedClient
             default:
                 break;
         }
+    }
+
+    private void CheckEntry(Request request, in QueueEntry entry, ref JuteReader reader)
+    {
+        _entered = request.Outcome.Path;
+        Same(request, reader.ReadInt32(), (request.PartOutcomes?.Length ?? 1) - 1);
+        ModelNode parent = _cluster.Model.Tree.History(ModelTree.ParentOf(request.Path)).At(request.Zxid);
+        bool isListed = reader.ReadBoolean();
+
+        // A server that is short of memory may omit any listing.
+        if (isListed || _cluster.Plan.Memory is null)
+            Same(request, isListed, entry.Lists && !parent.IsHidden);
+        if (!isListed)
+            return;
+
+        Same(request, string.Join(' ', reader.ReadStrings()!.Order(StringComparer.Ordinal)), string.Join(' ', parent.Children));
+        Same(request, ZnodeStat.Read(ref reader), parent.WireStat);
+        _cluster.Probes.Hit("entry-listed");
     }
 
     private static void CheckMulti(Request request, in ReplyHeader header, ref JuteReader reader)

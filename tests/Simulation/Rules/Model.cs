@@ -63,6 +63,11 @@ internal sealed class Model(SimulatedCluster cluster)
             case DeleteTransaction { Type: OpCode.DeleteContainer } reaped:
                 Reap(header, reaped.Path);
                 return;
+            case MultiTransaction idle when header.SessionId == 0:
+                foreach (DeleteTransaction delete in idle.Records.Cast<DeleteTransaction>())
+                    Reap(header, delete.Path);
+                cluster.Probes.Hit("idle-parents-deleted");
+                return;
             case SetDataTransaction { Path: "/zookeeper" } when header.SessionId == 0:
                 cluster.Rules.Integrity.IdentityChosen(header.Zxid);
                 return;
@@ -103,11 +108,17 @@ internal sealed class Model(SimulatedCluster cluster)
             throw new ViolationException("N2", $"{header.Zxid} is a write of session 0x{request.Session:x}, which has ended");
         KeepOrder(request);
         Tree.Quotas?.Begin(request.Zxid, transaction.Record);
+        if (request.Entry is { } entry && CreatesOf(request, entry) is [_, _, ..] creates)
+        {
+            Enter(request, creates, transaction);
+            return;
+        }
+
         long bytesBefore = Tree.MemoryBytes;
         if (request.Change is { } change)
             request.Outcome = ChangeMembers(change, header.Zxid, transaction.Record);
         else
-            CarryOut(request, header.Zxid.Value, header.Time);
+            CarryOut(request, request.Parts, header.Zxid.Value, header.Time);
         if (cluster.Rules.Memory is { } memory && MemoryRules.RefusedPart(transaction.Record) is >= 0 and var part)
         {
             memory.Refused(request, bytesBefore);
@@ -115,6 +126,36 @@ internal sealed class Model(SimulatedCluster cluster)
         }
 
         Compare(request, transaction.Record);
+    }
+
+    /// <summary>Returns the creates of an entry's missing parents, and then its own.</summary>
+    private MultiOperation[] CreatesOf(Request request, in QueueEntry entry)
+    {
+        List<MultiOperation> creates = [ToPart(request)];
+        for (string path = ModelTree.ParentOf(request.Path); creates.Count <= entry.Parents && !Tree.History(path).Present.Exists; path = ModelTree.ParentOf(path))
+            creates.Insert(0, new(OpCode.CreateContainer, path, [], Acl.Open, CreateMode.Container));
+        return [.. creates];
+    }
+
+    private void Enter(Request request, MultiOperation[] creates, in Transaction transaction)
+    {
+        // An error does not show which create a limit has rejected. An Apache leader ignores the record of a request that was resent to it.
+        if (transaction.Record is ErrorTransaction { Code: var code } && code switch
+        {
+            ErrorCode.NoNode => Tree.Quotas is not null || cluster.Rules.Memory is not null || !cluster.Plan.Kinds.AreAllCurrent,
+            ErrorCode.QuotaExceeded => Tree.Quotas is not null,
+            _ => false,
+        })
+        {
+            request.Outcome = new Outcome(code);
+            return;
+        }
+
+        CarryOut(request, creates, transaction.Header.Zxid.Value, transaction.Header.Time);
+        request.Outcome = request.PartOutcomes![^1] is { Error: not ErrorCode.RuntimeInconsistency } own ? own : new Outcome(ErrorCode.NoNode);
+        Compare(request, transaction.Record);
+        if (transaction.Record is MultiTransaction)
+            cluster.Probes.Hit("entry-created-parents");
     }
 
     private void TakeBack(Request request, int refusedPart)
@@ -188,9 +229,9 @@ internal sealed class Model(SimulatedCluster cluster)
         cluster.Probes.Hit("znode-reaped");
     }
 
-    private void CarryOut(Request request, long zxid, long time)
+    private void CarryOut(Request request, MultiOperation[]? parts, long zxid, long time)
     {
-        if (request.Parts is not { } parts)
+        if (parts is null)
         {
             request.Outcome = request.Code == OpCode.SetAcl
                 ? Tree.SetAcl(zxid, request.Path, request.Version, request.Hides)

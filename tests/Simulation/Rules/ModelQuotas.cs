@@ -112,11 +112,25 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
             mayFail |= !fits;
         }
 
+        // Idle containers give way to a new znode.
+        if (!mayPass && count > 0 && IdleZnodesAtMost(subtree) is > 0 and int idle)
+        {
+            mayPass = limits.ChangesAfter(_from).Concat(usage.ChangesAfter(_from)).Prepend(_from)
+                .Any(zxid => Fits(limits.At(zxid), usage.At(zxid), count - idle, bytes));
+        }
+
         if (!mayFail || (mayPass && _refused != part))
             return false;
         probes.Hit("quota-refuses");
         return true;
     }
+
+    /// <summary>Counts each state of a used container that the leader may have seen, with the ancestors that could go with it.</summary>
+    private int IdleZnodesAtMost(string subtree) => tree.Paths.Where(path => SubtreeOf(path) == subtree).ToArray().Sum(path =>
+    {
+        ModelHistory history = tree.History(path);
+        return path.Count('/') * history.ChangesAfter(_from).Prepend(_from).Count(zxid => history.At(zxid) is { MayExpire: true, Creations: > 0, Children: [] });
+    });
 
     /// <summary>Updates the usage znodes after a transaction.</summary>
     public void Follow(long zxid)

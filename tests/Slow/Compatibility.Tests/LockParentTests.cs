@@ -5,15 +5,17 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Tests Curator and kazoo locks while the Coordination client deletes their empty parent znodes. Apache's server would delete empty
-/// containers only once a minute.
+/// Tests Curator and kazoo locks while their empty parent znodes are deleted: by a Coordination server, or by the Coordination client,
+/// because Apache's server would delete empty containers only once a minute.
 /// </summary>
 public sealed class LockParentTests
 {
-    [Fact]
-    public async Task Locks_shared_with_Curator_and_kazoo_keep_working_when_their_parent_znodes_are_deleted_and_recreated()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Locks_shared_with_Curator_and_kazoo_keep_working_when_their_parent_znodes_are_deleted_and_recreated(bool apache)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
         (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (fixture.Client, fixture[0], fixture[1]);
 
         // Curator and kazoo each create one lock parent. Then they queue under two more parents that the Coordination client creates.

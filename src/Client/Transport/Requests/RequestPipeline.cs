@@ -32,6 +32,10 @@ internal sealed class RequestPipeline(
     private readonly OperationSupport _support = new();
     private Queue<PendingRequest> _queued = new();
     private StatRequest? _firstRead;
+    private volatile bool _isOfferedEntries;
+
+    /// <summary>Whether the server of the latest connection offers <see cref="QueueEntry"/>. Any thread may read it.</summary>
+    public bool IsOfferedEntries => _isOfferedEntries;
 
     public WatchRegistry Watches { get; } = new();
 
@@ -71,6 +75,8 @@ internal sealed class RequestPipeline(
 
             try
             {
+                if (!_isOfferedEntries && request is QueueEntryCall entry)
+                    WriteParents(connection, entry, now);
                 if (verdict == ResendVerdict.NotApplied)
                     Write(connection, request, now);
                 else
@@ -94,6 +100,22 @@ internal sealed class RequestPipeline(
                 WritePing(connection, now);
                 break;
         }
+    }
+
+    public ConnectResponse ReadHandshake(ref JuteReader reader)
+    {
+        ConnectResponse response = ConnectResponse.Read(ref reader);
+        _isOfferedEntries = reader.Remaining > 0 && reader.ReadBoolean();
+        return response;
+    }
+
+    public bool TryTakeEntryNotice(ReadOnlySpan<byte> frame)
+    {
+        if (QueueEntry.ReadNotice(frame) is not { } isOffered)
+            return false;
+
+        _isOfferedEntries = isOffered;
+        return true;
     }
 
     public void WritePing(ServerConnection connection, TimeSpan now)
@@ -254,6 +276,12 @@ internal sealed class RequestPipeline(
         foreach (PendingRequest request in _pending.Break().Concat(_queued))
             completions.Fail(request, failure, authenticationFailure ?? "");
         _queued.Clear();
+    }
+
+    private void WriteParents(ServerConnection connection, QueueEntryCall entry, TimeSpan now)
+    {
+        foreach (PendingRequest create in entry.FallBack())
+            Write(connection, create, now);
     }
 
     private bool MayResend(PendingRequest request) =>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -11,10 +12,13 @@ namespace Coordination.Recipes;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "No wait handle is created.")]
 internal sealed class EntryWindow
 {
-    /// <summary>More than a server admits from one session at a time, so that the window does not limit throughput.</summary>
-    public const int Size = 512;
+    /// <summary>The most bytes of contenders' paths in flight. That is about 3,000 locks, and an eighth of what a server allows a session.</summary>
+    public const int MaxBytes = 256 << 10;
 
-    private readonly SemaphoreSlim _slots = new(Size);
+    /// <summary>The allowance for a contender's name.</summary>
+    private const int NameBytes = 64;
+
+    private readonly Lock _gate = new();
 
     /// <summary>Held by the first waiting caller until its request is queued, so that the thread pool cannot reorder the callers.</summary>
     private readonly SemaphoreSlim _first = new(1);
@@ -22,12 +26,18 @@ internal sealed class EntryWindow
     /// <summary>When a waiting caller last found the client connected. <see cref="_first"/> guards it.</summary>
     private long _connectedAt;
 
+    private int _usedBytes;
+    private TaskCompletionSource? _freed;
+
+    public static int BytesOf(ZnodePath path) => Encoding.UTF8.GetByteCount(path.Value) + NameBytes;
+
     /// <summary>Waits for the caller's turn, or returns null if <paramref name="elapsed"/> is canceled first.</summary>
     /// <exception cref="ConnectionUnavailableException">The client was disconnected for the operation timeout.</exception>
     public async ValueTask<Slot?> TakeAsync(RecipeContext context, ZnodePath path, CancellationToken elapsed, CancellationToken cancellationToken)
     {
-        if (TryTakeSlot())
-            return new() { Slots = _slots };
+        int bytes = BytesOf(path);
+        if (_first.CurrentCount == 1 && TakeOrWait(bytes) is null)
+            return new() { Window = this, Bytes = bytes };
 
         long began = context.Time.GetTimestamp();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(elapsed, cancellationToken);
@@ -36,8 +46,9 @@ internal sealed class EntryWindow
         {
             await _first.WaitAsync(either.Token);
             slot.First = _first;
-            await _slots.WaitAsync(either.Token);
-            slot.Slots = _slots;
+            while (TakeOrWait(bytes) is { } freed)
+                await freed.WaitAsync(either.Token);
+            (slot.Window, slot.Bytes) = (this, bytes);
             if (context.Client.ConnectionProblem is not null)
                 await WaitForServerAsync(context, path, Math.Max(began, _connectedAt), either.Token);
             _connectedAt = context.Time.GetTimestamp();
@@ -69,14 +80,37 @@ internal sealed class EntryWindow
         }
     }
 
-    private bool TryTakeSlot() => _first.CurrentCount == 1 && _slots.Wait(0, CancellationToken.None);
+    /// <summary>Takes the bytes and returns null, or returns a task that completes when some are freed. One call always fits.</summary>
+    private Task? TakeOrWait(int bytes)
+    {
+        lock (_gate)
+        {
+            if (_usedBytes > 0 && _usedBytes + bytes > MaxBytes)
+                return (_freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-    /// <summary>The semaphores that one caller has taken. Dispose it once, when the caller's create has ended.</summary>
+            _usedBytes += bytes;
+            return null;
+        }
+    }
+
+    private void Free(int bytes)
+    {
+        lock (_gate)
+        {
+            _usedBytes -= bytes;
+            _freed?.SetResult();
+            _freed = null;
+        }
+    }
+
+    /// <summary>What one caller has taken. Dispose it once, when the caller's create has ended.</summary>
     internal sealed class Slot : IDisposable
     {
         public SemaphoreSlim? First { get; set; }
 
-        public SemaphoreSlim? Slots { get; set; }
+        public EntryWindow? Window { get; set; }
+
+        public int Bytes { get; set; }
 
         /// <summary>Lets the next caller proceed, because this caller's request is queued in the session.</summary>
         public void Sent()
@@ -87,7 +121,7 @@ internal sealed class EntryWindow
 
         public void Dispose()
         {
-            Slots?.Release();
+            Window?.Free(Bytes);
             Sent();
         }
     }

@@ -24,8 +24,8 @@ public sealed partial class CoordinationServerOptions
     /// The number of requests in progress above which the server stops reading new ones (<c>globalOutstandingLimit</c>). Each connection
     /// can always have one request in progress.
     /// </summary>
-    /// <value>1 or more. Default: 1000.</value>
-    public int MaxOutstandingRequests { get; set; } = 1000;
+    /// <value>1 or more. Default: 5000.</value>
+    public int MaxOutstandingRequests { get; set; } = 5000;
 
     /// <summary>
     /// The limit on response bytes that a client can leave unread, not counting one response of any size

@@ -116,7 +116,7 @@ internal sealed class EpochDiscovery(
         if (learner.AcceptedEpoch > Epoch)
             HandleHigherEpoch(learner);
         else
-            master.ProposeEpoch(learner, learner.IsOwn ? context.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
+            master.ProposeEpoch(learner, learner.IsOwn ? learner.SharedVersion : LearnerInfo.ApacheVersion);
     }
 
     /// <summary>

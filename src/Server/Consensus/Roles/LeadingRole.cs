@@ -259,7 +259,7 @@ internal sealed class LeadingRole : Role
             UpdateQuorums();
         }
 
-        Peer.SetStatus(new PeerStatus(PeerState.Leading, MySid, _master.Epoch, true, _initialLast));
+        Peer.SetStatus(new PeerStatus(PeerState.Leading, MySid, _master.Epoch, true, _initialLast) { SharedVersion = Peer.Options.ProtocolVersion });
         _synchronizer.Resume();
 
         // Skip the empty entry that tests whether a successor responds, because a follower has just acknowledged NEWLEADER.

@@ -21,7 +21,7 @@ internal abstract class LearnerRole : Role
     private LeaderWatch _watch;
     private long _deadline;
     private int _epoch;
-    private bool _leaderIsCoordination;
+    private int _leaderVersion;
     private bool _promisedBefore;
 
     private bool _refusesWrites;
@@ -219,8 +219,10 @@ internal abstract class LearnerRole : Role
     {
         bool isAnother = _master is null && designated != _leader;
         if (isAnother || IsMisplaced)
-            Peer.BecomeAppointed(designated, reason, isGraceful: isAnother && _leaderIsCoordination);
+            Peer.BecomeAppointed(designated, reason, isGraceful: isAnother && LeaderIsCoordination);
     }
+
+    private bool LeaderIsCoordination => _leaderVersion >= LearnerInfo.OwnVersion;
 
     // Whether the member list now gives this server a different role, so that it must reconnect. As in Apache, a removed observer becomes a
     // non-voting follower.
@@ -239,7 +241,7 @@ internal abstract class LearnerRole : Role
             return;
         }
 
-        _leaderIsCoordination = version >= LearnerInfo.OwnVersion;
+        _leaderVersion = version;
         ReceiveEpoch(packet.Zxid.Epoch);
     }
 
@@ -374,7 +376,11 @@ internal abstract class LearnerRole : Role
         RestartDeadline();
         if (Peer.IsDiskFull)
             ReportDisk();
-        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, _leaderIsCoordination) { Master = _master });
+        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, LeaderIsCoordination)
+        {
+            Master = _master,
+            SharedVersion = Math.Min(_leaderVersion, Peer.Options.ProtocolVersion),
+        });
         Follow(_receiver.DesignatedLeader ?? _leader, "the configuration changed during synchronization");
     }
 
@@ -397,7 +403,7 @@ internal abstract class LearnerRole : Role
         if (reason is null)
             return false;
 
-        if (notifiesLeader || _leaderIsCoordination)
+        if (notifiesLeader || LeaderIsCoordination)
             IntegrityPackets.Send(Peer.Outbox, Link!, IntegrityPackets.RefusesHistory, Peer.History.Agreed);
         Peer.Attempts.RefuseLeader(Peer.Now);
         Lose(reason);
@@ -414,7 +420,7 @@ internal abstract class LearnerRole : Role
         var writer = new JuteWriter(output);
         QuorumPacketWriter.WriteRequest(ref writer, header, record, identities);
         Send(ref writer);
-        if (_leaderIsCoordination && asOf is { } known)
+        if (LeaderIsCoordination && asOf is { } known)
             ExtensionPackets.WriteAsOf(output, start, known);
     }
 
@@ -422,7 +428,7 @@ internal abstract class LearnerRole : Role
     /// <returns>False if the leader is an Apache server, or this server cannot lead.</returns>
     public bool TryAskForLeadership()
     {
-        if (!IsServing || !_leaderIsCoordination || Peer.Membership.LastSeen.WeightOf(Peer.Options.Sid) == 0)
+        if (!IsServing || !LeaderIsCoordination || Peer.Membership.LastSeen.WeightOf(Peer.Options.Sid) == 0)
             return false;
 
         var writer = new JuteWriter(Link!.Output);
@@ -435,12 +441,12 @@ internal abstract class LearnerRole : Role
     /// Whether client writes are rejected for lack of disk space. A Coordination leader decides this for all members. Under an Apache
     /// leader, this server rejects writes while its own disk is nearly full.
     /// </summary>
-    public bool RefusesWrites => _leaderIsCoordination ? _refusesWrites : Peer.IsDiskFull;
+    public bool RefusesWrites => LeaderIsCoordination ? _refusesWrites : Peer.IsDiskFull;
 
     /// <summary>Tells a Coordination leader whether this server's disk is nearly full.</summary>
     public void ReportDisk()
     {
-        if (!_leaderIsCoordination || Stage < LearningStage.AwaitingPlan)
+        if (!LeaderIsCoordination || Stage < LearningStage.AwaitingPlan)
             return;
 
         var writer = new JuteWriter(Link!.Output);

@@ -46,7 +46,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
             _informedUpTo = history.Committed;
         _observers.Add(observer);
         bool hasExtensions = observer.IsOwn && context.Status.LeaderIsCoordination;
-        _master.ProposeEpoch(observer, hasExtensions ? context.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
+        _master.ProposeEpoch(observer, hasExtensions ? Math.Min(observer.SharedVersion, context.Status.SharedVersion) : LearnerInfo.ApacheVersion);
         if (_nextPingAt == long.MaxValue)
             PingSoon();
     }

@@ -6,7 +6,7 @@ namespace Coordination.Server.Operations;
 /// <summary>
 /// Checks a write against the quota of its path or nearest ancestor. Exceeding an enforced hard limit rejects the write. Any exceeded limit
 /// is reported, at most once a minute per quota. As in Apache, only committed usage counts, so pipelined writes can exceed a limit.
-/// Unlike in Apache, a write that frees space is allowed above a limit.
+/// Unlike in Apache, a write that frees space is allowed above a limit, and <see cref="IdleParents"/> give way to a new znode.
 /// A <see cref="DefaultLimit"/> also depends on the size of the tree, which includes the writes in flight.
 /// </summary>
 internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChanges pending)
@@ -17,6 +17,8 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
     private readonly Dictionary<Quota, long> _bytesAtLimit = [];
 
     public QuotaAllowance Allowance { get; } = new();
+
+    public IdleParents IdleParents { get; } = new(quotas, pending);
 
     /// <summary>In a multi, every operation is accepted here, and the balance decides at its end.</summary>
     public QuotaBalance Balance { get; } = new();
@@ -76,7 +78,10 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
         QuotaText usage = QuotaText.Read(usageAt.Data.Span);
         if (!limits.IsDefault)
         {
-            bool countFits = count == 0 || IsWithin(quota, "count", "CountLimit", usage.Count + count, limits.Count, limits.CountHardLimit);
+            long znodes = usage.Count + count;
+            if (count > 0 && pending.Rules.EnforceQuota && limits.CountHardLimit is > -1 and long most && znodes > most)
+                znodes -= IdleParents.Reclaim(quota);
+            bool countFits = count == 0 || IsWithin(quota, "count", "CountLimit", znodes, limits.Count, limits.CountHardLimit);
             bool bytesFit = bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit);
             return (countFits ? QuotaExcess.None : QuotaExcess.Count) | (bytesFit ? QuotaExcess.None : QuotaExcess.Bytes);
         }

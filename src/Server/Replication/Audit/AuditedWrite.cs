@@ -48,7 +48,7 @@ internal sealed class AuditedWrite
         else if (transaction is MultiTransaction multi)
         {
             for (int i = 0; i < multi.Records.Count; i++)
-                ReportPart(multi.Records[i], i < _partModes.Length ? _partModes[i] : null, outbox);
+                ReportPart(multi.Records[i], i < _partModes.Length ? _partModes[i] : _request.Mode, outbox);
         }
         else
         {

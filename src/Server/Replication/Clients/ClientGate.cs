@@ -66,6 +66,7 @@ internal sealed class ClientGate(
             JuteReader reader = context.ReaderOf(frame);
             request = ConnectRequest.Read(ref reader);
             link.WantsStopNotice = StopNotice.ReadOptIn(ref reader);
+            link.IsOfferedEntries = reader.Remaining >= sizeof(int) && reader.ReadInt32() == QueueEntry.OptIn ? false : null;
         }
         catch (JuteFormatException malformed)
         {
@@ -118,6 +119,8 @@ internal sealed class ClientGate(
     /// <summary>Resumes waiting clients when the member starts serving. A leader with <c>leaderServes=no</c> disconnects them.</summary>
     public void Open()
     {
+        foreach (ClientLink link in connections.All.Where(link => link.Stage == LinkStage.Serving && link.IsOfferedEntries == !serving.OffersEntries))
+            link.SendEntryNotice(serving.OffersEntries);
         if (!serving.MayServe)
             DisconnectAll("this server is the leader, and leaderServes is off");
         else if (serving.CanAcceptWrites)

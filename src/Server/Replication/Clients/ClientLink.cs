@@ -191,6 +191,12 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
 
     internal void SendStopNotice() => _replies!.SendOutOfBand(this, StopNotice.Header);
 
+    internal void SendEntryNotice(bool isOffered)
+    {
+        IsOfferedEntries = isOffered;
+        _replies!.SendOutOfBand(this, QueueEntry.Notice(isOffered));
+    }
+
     internal void MarkMoved()
     {
         Debug.Assert(this is { Stage: LinkStage.Serving, Session.IsLocal: false }, "Only an admitted global session can move.");

@@ -30,7 +30,9 @@ internal static class ReplySize
         {
             ErrorCode error = GetDataOperation.Find(request.ReadStringSpanNotNull(), state, link, out Znode znode);
             long present = error != ErrorCode.Ok ? 0 : type == OpCode.GetData ? znode.Data.Length : (long)znode.ChildCount * NameBytes;
-            return present + growth;
+
+            // A znode's data comes from one write, whereas each write can add a child.
+            return present + (type == OpCode.GetData ? Math.Min(growth, link.Queue.LargestRequest) : growth);
         }
         catch (JuteFormatException)
         {

@@ -12,6 +12,12 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     /// <summary>The size to which a connection's output buffer shrinks when too many watch events force the connection to close.</summary>
     private const int FloodedOutputBytes = 256;
 
+    /// <summary>
+    /// The unread output beyond which the response to a <see cref="QueueEntry"/> has no listing. A write's response cannot wait for the
+    /// client to read, so this bounds the listings of the entries in flight.
+    /// </summary>
+    private const int MaxOutputWithListing = 1 << 20;
+
     private readonly ReplicaStatistics _statistics = context.Statistics;
     private readonly List<ClientLink> _flooded = [];
     private long _eventBudget = long.MaxValue;
@@ -25,6 +31,8 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         int mark = link.Output.BeginFrame();
         var writer = new JuteWriter(link.Output);
         response.Write(ref writer);
+        if (link.IsOfferedEntries is { } isOffered)
+            writer.WriteBoolean(isOffered);
         EndFrame(link.Output, ref writer, mark);
         FrameSent(link);
     }
@@ -86,10 +94,17 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         new ReplyHeader(proposal.Xid, zxid, error).Write(ref writer);
         if (error == ErrorCode.Ok)
             proposal.Operation.WriteReply(result, applied.State, ref writer);
+        TransactionRecord record = proposal.Transaction.Record;
+        if (error == ErrorCode.Ok && proposal.Operation is QueueEntryOperation entry)
+        {
+            record = QueueEntryOperation.ChildOf(record);
+            AppendQueue(link, entry.Lists ? SlowRequest.PathOf(record) : null, ref writer);
+        }
+
         int size = EndFrame(link.Output, ref writer, mark);
         Answered(link, proposal.Operation.Code, proposal.Xid, zxid, proposal.ReceivedAt, size, isUpdate: true);
         if (context.IsSlow(proposal.ReceivedAt))
-            context.ReportSlow(link, proposal.Operation.Code, SlowRequest.PathOf(proposal.Transaction.Record), proposal.ReceivedAt);
+            context.ReportSlow(link, proposal.Operation.Code, SlowRequest.PathOf(record), proposal.ReceivedAt);
     }
 
     public void SendSync(ClientLink link, in PendingSync sync)
@@ -179,6 +194,20 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         writer.Flush();
         output.EndFrame(mark);
         return output.Length - mark - sizeof(int);
+    }
+
+    private void AppendQueue(ClientLink link, string? child, ref JuteWriter writer)
+    {
+        if (child is null)
+        {
+            writer.WriteBoolean(false);
+            return;
+        }
+
+        ReadOnlySpan<char> parent = child.AsSpan(0, child.LastIndexOf('/'));
+        long space = Math.Min(MaxOutputWithListing - link.Output.Length, context.ResponseMemory.MaxReplyBytes(link));
+        if (SiblingListing.WriteQueue(parent, applied.State, link, space, ref writer) is > 0 and int size)
+            _statistics.Namespaces?.AddListing(parent, size);
     }
 
     private void Answered(ClientLink link, OpCode operation, int xid, long zxid, long receivedAt, int size, bool isUpdate = false)

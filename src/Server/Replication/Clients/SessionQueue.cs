@@ -49,6 +49,9 @@ internal sealed class SessionQueue
     /// <summary>The size of the writes in flight and of all waiting requests.</summary>
     public long RequestBytes => _writeBytes + WaitingBytes;
 
+    /// <summary>The size of the largest request since the queue was last empty.</summary>
+    public int LargestRequest { get; private set; }
+
     /// <summary>Whether a write or a sync is in flight.</summary>
     public bool HasPending => _pending > 0;
 
@@ -206,6 +209,7 @@ internal sealed class SessionQueue
         if (Count == _entries.Length)
             Grow();
         At(Count) = entry;
+        LargestRequest = Math.Max(Count == 0 ? 0 : LargestRequest, entry.Length);
         Count++;
         Totals!.Outstanding++;
         Debug.Assert(Count == _pending + Waiting, "Each request is either in flight or waiting.");

@@ -22,6 +22,8 @@ internal sealed class PendingHandshakes(
         link.Admit(serving.IsReadOnly);
         if (!serving.IsReadOnly && !serving.CanAcceptWrites)
             link.Hold();
+        if (link.IsOfferedEntries is not null)
+            link.IsOfferedEntries = serving.OffersEntries;
         Respond(link, session.NegotiatedMilliseconds, session.Id, context.Options.Passwords.For(session.Id));
         if (serving.HasAnnouncedStop && link.WantsStopNotice)
             link.SendStopNotice();

@@ -21,7 +21,7 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     /// <summary>The number of added containers that starts an early scan.</summary>
     private const int EarlyScanGrowth = 10_000;
 
-    /// <summary>For how many milliseconds a new container is left to its creator. The SDK deletes its own after about a second.</summary>
+    /// <summary>For how many milliseconds a new container is left to its creator, or to <see cref="IdleParents"/>. Both take about a second.</summary>
     private const int CreatorsTime = 3000;
 
     // Clients' requests wait for a batch of deletions, so it is small. It grows with the backlog, to keep up on a slow disk.
@@ -29,7 +29,6 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     private const int BatchesPerBacklog = 128;
 
     private readonly Queue<string> _due = new();
-    private readonly CleanupPressure _pressure = new(limit);
     private readonly bool _isPaced = options.ContainerMaxPerMinute != int.MaxValue;
     private long _nextScan = long.MaxValue;
     private long _nextSlice;
@@ -38,6 +37,8 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     private int _keptContainers;
     private int _batchSize;
     private bool _isScanning;
+
+    public CleanupPressure Pressure { get; } = new(limit);
 
     /// <summary>The scan pauses while this many paths await deletion. Without a rate limit, one iteration deletes them all.</summary>
     private int MaxDue => _isPaced ? 10_000 : _batchSize;
@@ -118,7 +119,7 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
 
     private void ScanSlice(DataTree tree, QuotaTable quotas, ReplicaTime now)
     {
-        bool isUrgent = _pressure.IsHigh(tree, quotas, now.MonotonicMilliseconds);
+        bool isUrgent = Pressure.IsHigh(tree, quotas, now.MonotonicMilliseconds);
         long creatorsTime = isUrgent ? 0 : Math.Min(CreatorsTime, options.ContainerCheckIntervalMilliseconds);
         _batchSize = isUrgent ? Slice : Math.Clamp(Backlog(tree.Indexes) / BatchesPerBacklog, SmallestBatch, Slice);
         _nextSlice = now.MonotonicMilliseconds;

@@ -22,6 +22,9 @@ internal sealed class Housekeeping(
     /// </summary>
     private const int CheckInterval = 100;
 
+    /// <summary>The most transactions with <see cref="IdleParents"/> in a batch, because clients' requests wait for it.</summary>
+    private const int MaxParentTransactions = 16;
+
     private const string OnRequest = "expired on request";
 
     private ContainerReaper _reaper = new(context.Options, context.Statistics.TreeLimit);
@@ -31,11 +34,17 @@ internal sealed class Housekeeping(
     /// <summary>When <see cref="Run"/> next has work, in monotonic milliseconds.</summary>
     public long NextAt => IsBatchInFlight
         ? _checkedAt + CheckInterval
-        : Math.Min(sessions.NextDeadline, Math.Min(_reaper.NextAt(applied.State.Tree, context.Now), NextAllowanceCheck));
+        : Math.Min(Math.Min(sessions.NextDeadline, NextIdleParents), Math.Min(_reaper.NextAt(applied.State.Tree, context.Now), NextAllowanceCheck));
 
     private long NextAllowanceCheck => proposer.Allowance.NextContainerAt is { } due
         ? context.Now + Math.Clamp(due - context.Time.WallMilliseconds, 0, QuotaAllowance.ContainerWait)
         : long.MaxValue;
+
+    // On a full disk, the deletions would use the space that is reserved for sessions.
+    private long NextIdleParents =>
+        proposer.IdleParents.HasIdle && !serving.RefusesWrites ? proposer.IdleParents.NextAt(context.Now, IsUrgent) : long.MaxValue;
+
+    private bool IsUrgent => _reaper.Pressure.IsHigh(applied.State.Tree, applied.State.Quotas, context.Now);
 
     private bool IsBatchInFlight => applied.LastProcessed < _batchEnd;
 
@@ -67,6 +76,8 @@ internal sealed class Housekeeping(
         _reaper = new ContainerReaper(context.Options, context.Statistics.TreeLimit);
         _reaper.Start(context.Now);
         _batchEnd = Zxid.Zero;
+        proposer.IdleParents.IsEnabled = context.Options.DeletesIdleParents;
+        proposer.IdleParents.Adopt(applied.State.Tree, context.Now);
         foreach (long owner in applied.State.Tree.Indexes.SessionsWithEphemerals())
         {
             if (serving.MayPropose && !applied.State.Sessions.TryGet(owner, out _))
@@ -97,6 +108,10 @@ internal sealed class Housekeeping(
             context.Statistics.SessionsExpired++;
             Expire(session, Invariant($"no heartbeat for {session.NegotiatedMilliseconds} ms"));
         }
+
+        int transactions = NextIdleParents <= context.Now ? MaxParentTransactions : 0;
+        while (MayContinue() && transactions > 0 && TryDeleteIdleParents())
+            transactions--;
 
         _reaper.Collect(applied.State.Tree, applied.State.Quotas, context.Time);
         while (MayContinue() && _reaper.TryTake(context.Now, out string? path))
@@ -129,6 +144,17 @@ internal sealed class Housekeeping(
     }
 
     private void ProposeClose(long id) => proposer.Propose(CloseSessionOperation.Prepare(id, proposer.Begin()), id);
+
+    private bool TryDeleteIdleParents()
+    {
+        if (proposer.Begin().Quotas.IdleParents.PrepareDeletion(context.Now, IsUrgent) is not { } deletes)
+            return false;
+
+        proposer.Propose(deletes);
+        foreach (TransactionRecord delete in deletes.Records)
+            context.Trace(TraceKind.ContainerReaped, 0, ((DeleteTransaction)delete).Path);
+        return true;
+    }
 
     /// <summary>Deletes a container that uses the allowance, if it has neither children nor data.</summary>
     private void ReapFromAllowance(string path)

@@ -147,7 +147,7 @@ internal sealed class LearnerRequests(
             return;
         }
 
-        TransactionRecord record = Prepare(learner, asOf, header, ref reader, identities);
+        TransactionRecord record = Prepare(learner, asOf, header, data, ref reader, identities);
         if (record is CreateSessionTransaction)
             owners.OpeningProposed(header.SessionId, learner.Sid);
         if (record is CloseSessionTransaction && session is not null)
@@ -157,7 +157,7 @@ internal sealed class LearnerRequests(
 
     /// <summary>Builds the transaction for a forwarded write. Even an invalid write gets one, because the learner waits for it.</summary>
     private TransactionRecord Prepare(
-        PeerLink learner, Zxid asOf, in ForwardedRequestHeader header, ref JuteReader reader, ReadOnlySpan<byte> identities)
+        PeerLink learner, Zxid asOf, in ForwardedRequestHeader header, ReadOnlySpan<byte> data, ref JuteReader reader, ReadOnlySpan<byte> identities)
     {
         PendingChanges pending = proposer.Begin();
 
@@ -180,6 +180,9 @@ internal sealed class LearnerRequests(
             return new ErrorTransaction(ErrorCode.NotReadOnly);
         }
 
+        // An older learner could not answer a create from a multi.
+        if (learner.Learner?.SharedVersion >= LearnerInfo.QueueEntryVersion)
+            operation = QueueEntryOperation.Choose(operation, data);
         try
         {
             return operation.Prepare(ref reader, pending, CallerOf(learner, header.SessionId, identities));

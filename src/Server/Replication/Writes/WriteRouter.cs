@@ -30,6 +30,7 @@ internal sealed class WriteRouter(
     public bool TryStart(ClientLink link, RequestHeader header, WriteOperation operation, ref JuteReader reader, ReadOnlySpan<byte> frame)
     {
         Session session = link.Session!;
+        operation = QueueEntryOperation.Choose(operation, frame);
         var write = new ClientWrite(session.Id, header.Xid, operation, link, context.Now) { Audit = context.Audit(link, header.Type, frame) };
         if (serving.IsLeading)
             return leader.TryPropose(write, ref reader, isInFlight: false);

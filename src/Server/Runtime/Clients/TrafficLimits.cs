@@ -12,7 +12,7 @@ internal sealed record TrafficLimits
     public int MaxHandshake { get; init; } = 16 << 10;
 
     /// <summary><c>globalOutstandingLimit</c>: the most unanswered requests in total. One per connection is always allowed.</summary>
-    public int MaxOutstanding { get; init; } = 1000;
+    public int MaxOutstanding { get; init; } = 5000;
 
     /// <summary>The heartbeat timeout that clients are told, in milliseconds, or 0 for no heartbeats.</summary>
     public int HeartbeatTimeout { get; init; }
@@ -38,8 +38,8 @@ internal sealed record TrafficLimits
     public MemoryBudget? UnreadBudget { get; init; }
 
     /// <summary>
-    /// The most reads that may be queued on one connection while they wait for its earlier writes. Each lock has two such reads, so this
-    /// limits how many locks of a session can share an fsync.
+    /// The most reads that may be queued on one connection while they wait for its earlier writes. A lock without a
+    /// <see cref="Protocol.QueueEntry"/> has such a read, so this limits how many of those can share an fsync.
     /// </summary>
     public int MaxWaitingReads { get; init; } = 512;
 

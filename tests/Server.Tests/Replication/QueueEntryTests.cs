@@ -1,0 +1,175 @@
+using System.Text;
+using Coordination.Protocol;
+using Coordination.Server.Operations;
+using Coordination.Server.Replication;
+using Coordination.Server.Tests.Replication.Ensemble;
+
+namespace Coordination.Server.Tests.Replication;
+
+public sealed class QueueEntryTests
+{
+    private readonly ReplicaDriver _driver = new(new ReplicaOptions { Audits = true });
+    private readonly TestClient _client;
+
+    public QueueEntryTests() => _client = _driver.Connect();
+
+    [Fact]
+    public void An_entry_creates_its_missing_parents_in_one_transaction_and_lists_the_queue()
+    {
+        _client.CreateOrFail("/locks");
+
+        EntryResponse first = _client.Enter("/locks/a/b");
+        MultiTransaction multi = Assert.IsType<MultiTransaction>(_driver.Transactions.Last().Record);
+        EntryResponse second = _client.Enter("/locks/a/b");
+
+        Assert.Equal([OpCode.CreateContainer, OpCode.CreateContainer, OpCode.Create], multi.Records.Select(static record => record.Type));
+        Assert.Equal(("/locks/a/b/q0000000000", 2, _client.Stat(first.Path)), (first.Path, first.CreatedParents, first.Stat));
+        Assert.Equal(["q0000000000"], first.Queue!.Value.Children);
+        Assert.Equal((OpCode.Create2, 0), (_driver.Transactions.Last().Record.Type, second.CreatedParents));
+        Assert.Equal(["q0000000000", "q0000000001"], second.Queue!.Value.Children);
+        Assert.Equal(_client.Stat("/locks/a/b"), second.Queue.Value.Stat);
+        Assert.Null(_client.Enter("/locks/a/b", lists: false).Queue);
+    }
+
+    [Fact]
+    public void Watches_and_the_audit_log_see_each_create()
+    {
+        _client.AddWatch("/", AddWatchMode.PersistentRecursive);
+
+        _client.Enter("/locks/a");
+
+        string[] paths = ["/locks", "/locks/a", "/locks/a/q0000000000"];
+        Assert.Equal(paths.Select(static path => (WatchEventType.NodeCreated, path)), _client.Events());
+        Assert.Equal(paths, _driver.Audit.Select(static record => record.Path));
+        Assert.Equal([CreateMode.Container, CreateMode.Container, CreateMode.EphemeralSequential], _driver.Audit.Select(static record => record.Mode));
+    }
+
+    [Fact]
+    public void Parents_get_their_own_ACLs_and_these_apply_to_the_create_and_the_listing()
+    {
+        Acl[] createOnly = [Acl.Open[0] with { Permissions = Permissions.Create | Permissions.Admin }];
+
+        EntryResponse unlisted = _client.Call(OpCode.Create2, QueueEntries.Request("/a/b", acls: [createOnly, null])).Read<EntryResponse>();
+
+        Assert.Null(unlisted.Queue);
+        Assert.Equal(createOnly, _client.Call(OpCode.GetAcl, new GetAclRequest("/a/b")).Read<GetAclResponse>().Acl);
+        Assert.Equal(Acl.Open, _client.Call(OpCode.GetAcl, new GetAclRequest("/a")).Read<GetAclResponse>().Acl);
+        Assert.Equal(ErrorCode.NoAuth, _client.Error(OpCode.Create2, QueueEntries.Request("/c/d", acls: [Acl.ReadOnly, null])));
+        Assert.Equal(ErrorCode.NoNode, _client.Error(OpCode.Create2, QueueEntries.Request("/c/d", acls: [null, Acl.ReadOnly])));
+        Assert.Equal(ErrorCode.NoNode, _client.Exists("/c").Error);
+    }
+
+    [Theory]
+    [InlineData("/chroot/a/q", 1, ErrorCode.NoNode)]
+    [InlineData("a/q", 5, ErrorCode.NoNode)]
+    [InlineData("/a//q", 5, ErrorCode.NoNode)]
+    [InlineData("/a\0/q", 5, ErrorCode.NoNode)]
+    [InlineData("q", 5, ErrorCode.BadArguments)]
+    [InlineData("/a/q", QueueEntry.MaxParents + 1, ErrorCode.MarshallingError)]
+    [InlineData("/a/q", -1, ErrorCode.MarshallingError)]
+    public void An_entry_that_fails_creates_nothing(string path, int parents, ErrorCode error)
+    {
+        EntryRequest request = new(new(path, [], Acl.Open, CreateMode.EphemeralSequential), new(parents, parents, null, true));
+
+        Assert.Equal(error, _client.Error(OpCode.Create2, request));
+        Assert.Equal(["zookeeper"], _client.Children("/"));
+    }
+
+    [Fact]
+    public void An_entry_sees_the_proposals_in_flight()
+    {
+        _client.EnterAndLeave("/locks/a");
+        _driver.AutoPersist = false;
+        _client.Send(OpCode.Delete, new DeleteRequest("/locks/a", -1));
+        _client.Send(OpCode.Create2, QueueEntries.Request("/locks/a"));
+        _client.Send(OpCode.Create2, QueueEntries.Request("/locks/a"));
+        _driver.Persist();
+
+        Assert.Equal(ErrorCode.Ok, _client.Next().Error);
+        (EntryResponse first, EntryResponse second) = (_client.Next().Read<EntryResponse>(), _client.Next().Read<EntryResponse>());
+        Assert.Equal((1, 1), (first.CreatedParents, first.Queue!.Value.Children!.Count));
+        Assert.Equal((0, 2), (second.CreatedParents, second.Queue!.Value.Children!.Count));
+    }
+
+    [Fact]
+    public void A_long_queue_is_not_listed()
+    {
+        for (int i = 1; i < SiblingListing.MaxQueue; i++)
+            _client.Enter("/a", lists: false);
+
+        Assert.NotNull(_client.Enter("/a").Queue);
+        Assert.Null(_client.Enter("/a").Queue);
+    }
+
+    [Fact]
+    public void Listings_stop_while_the_client_has_much_unread_output()
+    {
+        EntryRequest request = QueueEntries.Request("/a");
+        request = request with { Create = request.Create with { Path = "/a/" + new string('q', 1000) } };
+        _driver.AutoPersist = false;
+        for (int i = 0; i < 100; i++)
+            _client.Send(OpCode.Create2, request);
+        _driver.Persist();
+
+        Assert.InRange(_client.Link.Output.Length, 1 << 19, (1 << 20) + (100 * 1200));
+    }
+
+    [Fact]
+    public void A_read_after_many_small_writes_is_not_expected_to_return_all_of_them()
+    {
+        _driver.AutoPersist = false;
+        for (int i = 0; i < 100; i++)
+            _client.Send(OpCode.Create2, new CreateRequest($"/{i}", new byte[1000], Acl.Open, CreateMode.Persistent));
+
+        _client.Send(OpCode.GetData, new GetDataRequest("/0", false));
+
+        Assert.InRange(_client.Link.WaitingResponseBytes, 1000, 1100);
+    }
+
+    [Fact]
+    public void The_handshake_offers_entries_only_to_a_client_that_asks_and_only_if_cleanup_has_no_rate_limit()
+    {
+        Assert.True(_driver.Accept().OptIn());
+        Assert.False(new ReplicaDriver(new ReplicaOptions { ContainerMaxPerMinute = 10_000 }).Accept().OptIn());
+
+        TestClient plain = _driver.Accept();
+        plain.SendConnect(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
+        Assert.Equal(37, plain.NextFrame().Length);
+    }
+
+    [Fact]
+    public void A_follower_and_an_observer_answer_an_entry_from_the_leaders_multi()
+    {
+        var ensemble = new ScriptedEnsemble(observers: 1, observerMasters: true);
+        foreach (ScriptedMember member in ensemble.Members)
+        {
+            TestClient client = member.Accept();
+            Assert.True(client.OptIn());
+
+            EntryResponse entry = client.Enter($"/{member.Sid}/a");
+
+            Assert.Equal((2, client.SessionId), (entry.CreatedParents, entry.Stat.EphemeralOwner));
+            Assert.Equal(["q0000000000"], entry.Queue!.Value.Children);
+        }
+    }
+
+    [Fact]
+    public void Under_an_Apache_leader_a_follower_offers_nothing_and_an_entry_is_a_plain_create()
+    {
+        var ensemble = new ScriptedEnsemble(protocolVersion: LearnerInfo.ApacheVersion);
+        TestClient client = ensemble.Followers[0].Accept();
+        Assert.False(client.OptIn());
+
+        Assert.Equal(ErrorCode.NoNode, client.Error(OpCode.Create2, QueueEntries.Request("/a")));
+        client.CreateOrFail("/a");
+        Assert.Equal(["q0000000000"], client.Enter("/a").Queue!.Value.Children);
+    }
+
+    internal static void SetQuota(TestClient client, string path, int count)
+    {
+        client.CreateOrFail(path);
+        client.CreateOrFail("/zookeeper/quota" + path);
+        client.CreateOrFail(QuotaTable.LimitsOf(path), data: Encoding.ASCII.GetBytes($"count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit={count}"));
+        client.CreateOrFail(QuotaTable.UsageOf(path), data: "count=0,bytes=0"u8.ToArray());
+    }
+}
