@@ -3,7 +3,7 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <param name="isStandard">See <see cref="FrozenTime.StartServerAsync(bool)"/>.</param>
+/// <param name="isStandard">See <see cref="FrozenTime.StartLockServerAsync"/>.</param>
 internal sealed class EmbeddedFixture(bool isStandard = false) : RecipeFixture
 {
     private readonly List<CoordinationClient> _clients = [];
@@ -11,7 +11,7 @@ internal sealed class EmbeddedFixture(bool isStandard = false) : RecipeFixture
 
     public override async Task<ICoordinationClient> ConnectAsync()
     {
-        _server ??= await FrozenTime.StartServerAsync(isStandard);
+        _server ??= await FrozenTime.StartLockServerAsync(isStandard);
         var client = FrozenTime.CreateClient(_server.ConnectionString);
         _clients.Add(client);
         await client.ConnectAsync();

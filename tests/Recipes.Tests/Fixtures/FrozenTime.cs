@@ -18,7 +18,7 @@ internal static class FrozenTime
     /// <param name="isStandard">
     /// Whether locks send only standard requests, as on Apache ZooKeeper. A server whose cleanup has a rate limit offers them nothing else.
     /// </param>
-    public static ValueTask<EmbeddedServer> StartServerAsync(bool isStandard) =>
+    public static ValueTask<EmbeddedServer> StartLockServerAsync(bool isStandard) =>
         StartServerAsync(isStandard ? new EmbeddedServerOptions { Configure = static options => options.ContainersPerMinute = 10_000 } : null);
 
     /// <summary>

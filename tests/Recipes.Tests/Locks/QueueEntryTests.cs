@@ -48,7 +48,7 @@ public sealed class QueueEntryTests
         Acl[] own = [Acl.Open[0] with { Permissions = Permissions.All & ~Permissions.Write }];
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using CoordinationClient client =
-            FrozenTime.CreateClient(server.ConnectionString, options => options.AclForPath = path => path == "/locks/a" ? own : null);
+            TestClient.From(new() { ConnectionString = server.ConnectionString }, new() { ChooseAccess = path => path == "/locks/a" ? own : null });
         await client.ConnectAsync();
 
         Znode znode = await client.CreateAsync("/locks/a/b/q", default, Contender with { Acl = Acl.ReadOnly });
@@ -88,7 +88,7 @@ public sealed class QueueEntryTests
     [Fact]
     public async Task Creates_that_wait_for_a_server_without_the_extension_create_their_parents_and_keep_their_order()
     {
-        await using EmbeddedServer standard = await FrozenTime.StartServerAsync(isStandard: true);
+        await using EmbeddedServer standard = await FrozenTime.StartLockServerAsync(isStandard: true);
         await using CoordinationClient client = FrozenTime.CreateClient(standard.ConnectionString);
         await client.ConnectAsync();
 

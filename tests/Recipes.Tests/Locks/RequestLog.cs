@@ -44,7 +44,7 @@ internal sealed class RequestLog : IAsyncDisposable
 
     public static async Task<RequestLog> StartAsync(string chroot = "", bool isStandard = false)
     {
-        var log = new RequestLog(await FrozenTime.StartServerAsync(isStandard), chroot);
+        var log = new RequestLog(await FrozenTime.StartLockServerAsync(isStandard), chroot);
         await log.Client.ConnectAsync();
         return log;
     }

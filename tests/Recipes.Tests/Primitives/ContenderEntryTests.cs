@@ -11,12 +11,13 @@ public sealed class ContenderEntryTests
         var context = RecipeContext.Of(fixture.NewClient());
         var queue = new ContenderQueue(context, "/lock", QueueRules.Mutex(ContenderNaming.Curator));
         using var call = LockCall.Begin(context, RecipeNames.Latch, queue.Path, TimeSpan.Zero, outageTimeout: null, ticket: null, CancellationToken.None);
-        using var slots = new SemaphoreSlim(0);
+        var window = new EntryWindow();
+        EntryWindow.Slot? slot = await window.TakeAsync(context, "/" + new string('a', EntryWindow.MaxBytes), default, default);
         using var label = WorkLabel.Enter(static _ => throw new InvalidOperationException(), request: "GET /");
 
         Assert.Throws<InvalidOperationException>(
-            () => ContenderEntry.Begin(context, queue, new() { Slots = slots }, call, context.LockIdentity, maximumHoldTime: null));
+            () => ContenderEntry.Begin(context, queue, slot!, call, context.LockIdentity, maximumHoldTime: null));
 
-        Assert.Equal(1, slots.CurrentCount);
+        Assert.NotNull(await window.TakeAsync(context, queue.Path, default, default).AsTask().WaitAsync(Testing.Hang.Limit));
     }
 }

@@ -34,12 +34,13 @@ public sealed class QueueEntryTests
     [Fact]
     public void Watches_and_the_audit_log_see_each_create()
     {
-        _client.AddWatch("/", AddWatchMode.PersistentRecursive);
+        TestClient watcher = _driver.Connect();
+        watcher.AddWatch("/", AddWatchMode.PersistentRecursive);
 
         _client.Enter("/locks/a");
 
         string[] paths = ["/locks", "/locks/a", "/locks/a/q0000000000"];
-        Assert.Equal(paths.Select(static path => (WatchEventType.NodeCreated, path)), _client.Events());
+        Assert.Equal(paths.Select(static path => (WatchEventType.NodeCreated, path)), watcher.Events());
         Assert.Equal(paths, _driver.Audit.Select(static record => record.Path));
         Assert.Equal([CreateMode.Container, CreateMode.Container, CreateMode.EphemeralSequential], _driver.Audit.Select(static record => record.Mode));
     }

@@ -48,7 +48,7 @@ public sealed class FollowerScriptTests
     public void Follower_of_a_new_ensemble_completes_the_handshake_and_answers_pings()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower();
-        Assert.Equal(["FollowerInfo 0x0 0000000000000001000100030000000000000000"], link.TakeSent());
+        Assert.Equal(["FollowerInfo 0x0 0000000000000001000100040000000000000000"], link.TakeSent());
         link.Receive("LeaderInfo 0x100000000 00010000");
         Assert.Equal([FirstPromise], link.TakeSent());
         link.Receive("Diff 0x0", "NewLeader 0x100000000");
@@ -459,7 +459,7 @@ public sealed class FollowerScriptTests
     public void Observer_identifies_itself_and_delivers_commits_without_acknowledging_them()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(sid: 3, observers: 1);
-        Assert.Equal(["ObserverInfo 0x0 0000000000000003000100030000000000000000"], link.TakeSent());
+        Assert.Equal(["ObserverInfo 0x0 0000000000000003000100040000000000000000"], link.TakeSent());
         link.Receive(
             "LeaderInfo 0x100000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001",
             "NewLeader 0x100000000", CoreScript.Packet("Inform", Z(1, 2)), "UpToDate -1");
