@@ -13,13 +13,13 @@ public sealed class LostReplyTests
     /// Each case is the index of the lost response and a znode naming scheme. After the loss, the client finds its znode by name with
     /// Curator naming, and by a marker in the data with Medallion naming.
     /// </summary>
-    public static MatrixTheoryData<int, ContenderNaming> Cases => new([1, 2, 3, 4, 5, 6], [ContenderNaming.Curator, ContenderNaming.Medallion]);
+    public static MatrixTheoryData<int, ContenderNaming, bool> Cases => new([1, 2, 3, 4, 5, 6], [ContenderNaming.Curator, ContenderNaming.Medallion], [true, false]);
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task A_lost_reply_leaves_exactly_one_contender_which_holds_the_lock(int response, ContenderNaming naming)
+    public async Task A_lost_reply_leaves_exactly_one_contender_which_holds_the_lock(int response, ContenderNaming naming, bool isStandard)
     {
-        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartLockServerAsync(isStandard);
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var observer = FrozenTime.CreateClient(server.ConnectionString);
         await using var client = FrozenTime.CreateClient(proxy.ConnectionString);
@@ -28,8 +28,8 @@ public sealed class LostReplyTests
 
         await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
-        // An acquisition gets at least four responses: two parent creates, its own create and the listing. Any others are confirmations.
-        Assert.True(cut.IsCompleted || response > 4, "The acquisition lost no response.");
+        // Standard requests get four responses: two parent creates, the create and the listing. A queue entry gets one. Any others are confirmations.
+        Assert.True(cut.IsCompleted || response > (isStandard ? 4 : 1), "The acquisition lost no response.");
         await RecipeFixture.UntilAsync(
             async () =>
             {

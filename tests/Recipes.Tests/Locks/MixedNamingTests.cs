@@ -81,7 +81,7 @@ public sealed class MixedNamingTests : LockCallers
 
         await (await forum.AcquireAsync()).DisposeAsync();
 
-        Assert.Equal([OpCode.Create2, OpCode.GetChildren2, OpCode.Delete], Log.Requests.Where(static type => type != OpCode.CreateContainer));
+        Assert.Equal([OpCode.Create2, OpCode.Delete], Log.Requests);
     }
 
     [Theory]
