@@ -71,6 +71,9 @@ public sealed class OvertakenHolderTests : IAsyncLifetime
     [Fact]
     public async Task Cleanup_keeps_a_lock_parent_that_gets_data_just_before_the_delete()
     {
+        // The client cleans up only after standard requests.
+        await _clients.DisposeAsync();
+        _clients = await RequestLog.StartAsync(isStandard: true);
         await using IDistributedLockHandle handle = await Client.CreateLock("/locks/a").AcquireAsync();
         Task writing = _clients.Proxy.BeforeRequestAsync(OpCode.Multi, "/locks/a", () => Other.SetAsync("/locks/a", "kept").AsTask());
         await handle.DisposeAsync();
