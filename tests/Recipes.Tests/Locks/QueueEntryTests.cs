@@ -27,7 +27,7 @@ public sealed class QueueEntryTests
     }
 
     [Fact]
-    public async Task The_server_deletes_the_parents_except_the_base_path_and_a_missing_chroot_becomes_persistent()
+    public async Task The_server_deletes_the_parents_except_the_base_path_also_under_a_chroot_that_was_missing()
     {
         var time = new FakeTimeProvider();
         await using EmbeddedServer server = await FrozenTime.StartServerAsync(new EmbeddedServerOptions { TimeProvider = time });
