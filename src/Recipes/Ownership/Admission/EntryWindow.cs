@@ -36,7 +36,7 @@ internal sealed class EntryWindow
     public async ValueTask<Slot?> TakeAsync(RecipeContext context, ZnodePath path, CancellationToken elapsed, CancellationToken cancellationToken)
     {
         int bytes = BytesOf(path);
-        if (_first.CurrentCount == 1 && TakeOrWait(bytes) is null)
+        if (_first.CurrentCount == 1 && TryTake(bytes, out _))
             return new() { Window = this, Bytes = bytes };
 
         long began = context.Time.GetTimestamp();
@@ -46,7 +46,7 @@ internal sealed class EntryWindow
         {
             await _first.WaitAsync(either.Token);
             slot.First = _first;
-            while (TakeOrWait(bytes) is { } freed)
+            while (!TryTake(bytes, out Task? freed))
                 await freed.WaitAsync(either.Token);
             (slot.Window, slot.Bytes) = (this, bytes);
             if (context.Client.ConnectionProblem is not null)
@@ -80,16 +80,15 @@ internal sealed class EntryWindow
         }
     }
 
-    /// <summary>Takes the bytes and returns null, or returns a task that completes when some are freed. One call always fits.</summary>
-    private Task? TakeOrWait(int bytes)
+    /// <summary>Takes the bytes, or gives a task that completes when some are freed. One call always fits.</summary>
+    private bool TryTake(int bytes, [NotNullWhen(false)] out Task? freed)
     {
         lock (_gate)
         {
-            if (_usedBytes > 0 && _usedBytes + bytes > MaxBytes)
-                return (_freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-
-            _usedBytes += bytes;
-            return null;
+            bool fits = _usedBytes == 0 || _usedBytes + bytes <= MaxBytes;
+            freed = fits ? null : (_freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            _usedBytes += fits ? bytes : 0;
+            return freed is null;
         }
     }
 
