@@ -69,7 +69,7 @@ public sealed class ApplicationNameTests(ServerFixture fixture) : IClassFixture<
         services.AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(_log)));
         services.AddSingleton<IHostEnvironment>(new HostingEnvironment { ContentRootPath = folder });
         var builder = services.AddCoordination(fixture.Server.ConnectionString + _chroot).UseTestClock();
-        builder.PersistDataProtectionKeys(applicationName: name);
+        builder.PersistDataProtectionKeys(applicationName: name ?? "");
         if (frameworkName is not null)
             services.AddDataProtection().SetApplicationName(frameworkName);
         _instances.Add(services.BuildServiceProvider());
