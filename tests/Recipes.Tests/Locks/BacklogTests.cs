@@ -108,5 +108,24 @@ public sealed class BacklogTests : IAsyncDisposable
         Assert.NotNull(slot);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_the_calls_for_one_lock_are_limited_by_their_number(bool isOneLock)
+    {
+        RecipeContext context = RecipeContext.Of(_fixture.NewClient());
+        var window = new EntryWindow();
+
+        Task<EntryWindow.Slot?>[] calls =
+        [
+            .. Enumerable.Range(0, EntryWindow.MaxPerLock + 1)
+                .Select(i => window.TakeAsync(context, isOneLock ? "/a" : FormattableString.Invariant($"/a{i}"), default, default).AsTask()),
+        ];
+
+        Assert.Equal(isOneLock ? 1 : 0, calls.Count(static call => !call.IsCompleted));
+        (await calls[0])!.Dispose();
+        Assert.NotNull(await calls[^1].WaitAsync(Hang.Limit));
+    }
+
     private static ZnodePath PathOf(int number) => "/locks/" + $"{number}".PadLeft(440, 'n');
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -15,10 +16,14 @@ internal sealed class EntryWindow
     /// <summary>The most bytes of contenders' paths in flight. That is about 3,000 locks, and an eighth of what a server allows a session.</summary>
     public const int MaxBytes = 256 << 10;
 
+    /// <summary>The most creates in flight for one lock. After a lost connection, each of them lists that lock's whole queue.</summary>
+    public const int MaxPerLock = 512;
+
     /// <summary>The allowance for a contender's name.</summary>
     private const int NameBytes = 64;
 
     private readonly Lock _gate = new();
+    private readonly Dictionary<ZnodePath, int> _calls = [];
 
     /// <summary>Held by the first waiting caller until its request is queued, so that the thread pool cannot reorder the callers.</summary>
     private readonly SemaphoreSlim _first = new(1);
@@ -35,9 +40,8 @@ internal sealed class EntryWindow
     /// <exception cref="ConnectionUnavailableException">The client was disconnected for the operation timeout.</exception>
     public async ValueTask<Slot?> TakeAsync(RecipeContext context, ZnodePath path, CancellationToken elapsed, CancellationToken cancellationToken)
     {
-        int bytes = BytesOf(path);
-        if (_first.CurrentCount == 1 && TryTake(bytes, out _))
-            return new() { Window = this, Bytes = bytes };
+        if (_first.CurrentCount == 1 && TryTake(path, out _))
+            return new() { Window = this, Path = path };
 
         long began = context.Time.GetTimestamp();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(elapsed, cancellationToken);
@@ -46,9 +50,9 @@ internal sealed class EntryWindow
         {
             await _first.WaitAsync(either.Token);
             slot.First = _first;
-            while (!TryTake(bytes, out Task? freed))
+            while (!TryTake(path, out Task? freed))
                 await freed.WaitAsync(either.Token);
-            (slot.Window, slot.Bytes) = (this, bytes);
+            (slot.Window, slot.Path) = (this, path);
             if (context.Client.ConnectionProblem is not null)
                 await WaitForServerAsync(context, path, Math.Max(began, _connectedAt), either.Token);
             _connectedAt = context.Time.GetTimestamp();
@@ -80,23 +84,32 @@ internal sealed class EntryWindow
         }
     }
 
-    /// <summary>Takes the bytes, or gives a task that completes when some are freed. One call always fits.</summary>
-    private bool TryTake(int bytes, [NotNullWhen(false)] out Task? freed)
+    /// <summary>Takes room for a call, or gives a task that completes when some is freed. One call always fits.</summary>
+    private bool TryTake(ZnodePath path, [NotNullWhen(false)] out Task? freed)
     {
+        int bytes = BytesOf(path);
         lock (_gate)
         {
-            bool fits = _usedBytes == 0 || _usedBytes + bytes <= MaxBytes;
-            freed = fits ? null : (_freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            _usedBytes += fits ? bytes : 0;
-            return freed is null;
+            if (_usedBytes > 0 && (_usedBytes + bytes > MaxBytes || _calls.GetValueOrDefault(path) == MaxPerLock))
+            {
+                freed = (_freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                return false;
+            }
+
+            _usedBytes += bytes;
+            CollectionsMarshal.GetValueRefOrAddDefault(_calls, path, out _)++;
+            freed = null;
+            return true;
         }
     }
 
-    private void Free(int bytes)
+    private void Free(ZnodePath path)
     {
         lock (_gate)
         {
-            _usedBytes -= bytes;
+            _usedBytes -= BytesOf(path);
+            if (_calls.Remove(path, out int calls) && calls > 1)
+                _calls.Add(path, calls - 1);
             _freed?.SetResult();
             _freed = null;
         }
@@ -109,7 +122,7 @@ internal sealed class EntryWindow
 
         public EntryWindow? Window { get; set; }
 
-        public int Bytes { get; set; }
+        public ZnodePath Path { get; set; }
 
         /// <summary>Lets the next caller proceed, because this caller's request is queued in the session.</summary>
         public void Sent()
@@ -120,7 +133,7 @@ internal sealed class EntryWindow
 
         public void Dispose()
         {
-            Window?.Free(Bytes);
+            Window?.Free(Path);
             Sent();
         }
     }
