@@ -176,6 +176,43 @@ public sealed class IdleParentTests
         Assert.Equal(ErrorCode.NoNode, _client.Exists("/other/a").Error);
     }
 
+    [Fact]
+    public void A_container_from_before_the_leader_waits_for_the_scan_while_its_quota_has_room()
+    {
+        QueueEntryTests.SetQuota(_client, "/locks", 10);
+        _client.EnterAndLeave("/locks/a");
+
+        Start(Options, _driver.Recover());
+        _driver.Advance(ReusedWait);
+
+        Assert.Equal(["a"], _client.Children("/locks"));
+    }
+
+    [Fact]
+    public void Idle_parents_do_not_exceed_a_soft_quota()
+    {
+        QueueEntryTests.SetQuota(_client, "/locks", -1);
+        _client.SetData(QuotaTable.LimitsOf("/locks"), "count=2,bytes=-1"u8.ToArray());
+
+        for (int i = 0; i < 20; i++)
+            _client.EnterAndLeave($"/locks/{i}");
+        _driver.Advance(0);
+
+        Assert.DoesNotContain(_driver.Trace, static trace => trace.Kind == TraceKind.QuotaExceeded);
+        Assert.Single(_client.Children("/locks"));
+    }
+
+    [Fact]
+    public void The_waits_of_several_levels_do_not_add_up()
+    {
+        foreach (string name in (string[])["1", "1", "2", "2"])
+            _client.EnterAndLeave("/locks/accounts/" + name);
+
+        _driver.Advance(ReusedWait);
+
+        Assert.Empty(_client.Children("/locks"));
+    }
+
     private void Start(ReplicaOptions options, RecoveredState? state = null)
     {
         _driver = new(options, state);

@@ -27,7 +27,7 @@ internal sealed class IdleParents(QuotaTable quotas, PendingChanges pending)
 
     private readonly Dictionary<string, Parent> _parents = new(StringComparer.Ordinal);
 
-    // An empty parent is in one of these lists, which are in order of IdleSince.
+    // An empty parent that was not adopted is in one of these lists, which are in order of IdleSince.
     private readonly LinkedList<Parent> _usedOnce = new();
     private readonly LinkedList<Parent> _reused = new();
     private readonly LinkedList<Parent> _due = new();
@@ -50,7 +50,10 @@ internal sealed class IdleParents(QuotaTable quotas, PendingChanges pending)
             _bytes += SizeOf(path);
     }
 
-    /// <summary>Takes over the containers under quotas, which an earlier leader may have left and which must not cost a lock.</summary>
+    /// <summary>
+    /// Takes over the containers under quotas, which an earlier leader may have left and which must not cost a lock. They may have another
+    /// use, so they are due only when their quota is full.
+    /// </summary>
     public void Adopt(DataTree tree, long now)
     {
         int left = quotas.IsEmpty ? 0 : 50_000;
@@ -61,6 +64,7 @@ internal sealed class IdleParents(QuotaTable quotas, PendingChanges pending)
             if (container is not { Stat.Cversion: > 0, Data.Length: 0, Path: var path } || quotas.Find(path) is null)
                 continue;
             Track(path, container.Stat.Czxid);
+            Find(path)?.IsAdopted = true;
             Review(path, now);
         }
     }
@@ -187,7 +191,7 @@ internal sealed class IdleParents(QuotaTable quotas, PendingChanges pending)
             return true;
 
         parent.IdleSince = now;
-        Move(parent, znode.Stat.Cversion > 1 ? _reused : hasWaited ? _due : _usedOnce);
+        Move(parent, parent.IsAdopted ? null : hasWaited ? _due : znode.Stat.Cversion > 1 ? _reused : _usedOnce);
         if (quotas.Find(path) is { } quota)
         {
             // The ancestors that have no other child go with it.
@@ -233,6 +237,8 @@ internal sealed class IdleParents(QuotaTable quotas, PendingChanges pending)
         public string Path => path;
 
         public long Czxid => czxid;
+
+        public bool IsAdopted { get; set; }
 
         public long IdleSince { get; set; }
 

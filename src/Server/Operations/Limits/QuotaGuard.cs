@@ -79,7 +79,8 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
         if (!limits.IsDefault)
         {
             long znodes = usage.Count + count;
-            if (count > 0 && pending.Rules.EnforceQuota && limits.CountHardLimit is > -1 and long most && znodes > most)
+            long most = limits.CountHardLimit is > -1 and long hard ? hard : limits.Count;
+            if (count > 0 && most > -1 && znodes > most)
                 znodes -= IdleParents.Reclaim(quota);
             bool countFits = count == 0 || IsWithin(quota, "count", "CountLimit", znodes, limits.Count, limits.CountHardLimit);
             bool bytesFit = bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit);
