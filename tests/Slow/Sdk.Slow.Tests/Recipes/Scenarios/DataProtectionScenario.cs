@@ -14,7 +14,8 @@ internal sealed class DataProtectionScenario : Scenario
 {
     public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        IXmlRepository repository = RepositoryOf(context.Client, context);
+        await using ServiceProvider services = ServicesOf(context.Client, context);
+        IXmlRepository repository = RepositoryOf(services);
         IReadOnlyCollection<XElement> keys = await OnOwnThreadAsync(() =>
         {
             repository.StoreElement(new XElement("key", "secret"), "key-1");
@@ -25,18 +26,18 @@ internal sealed class DataProtectionScenario : Scenario
 
     public override async Task CheckAsync(ScenarioContext context)
     {
-        IReadOnlyCollection<XElement> keys = await OnOwnThreadAsync(RepositoryOf(context.Others, context).GetAllElements);
+        await using ServiceProvider services = ServicesOf(context.Others, context);
+        IReadOnlyCollection<XElement> keys = await OnOwnThreadAsync(RepositoryOf(services).GetAllElements);
         Assert.Equal("secret", Assert.Single(keys).Value);
     }
 
-    private static IXmlRepository RepositoryOf(ICoordinationClient client, ScenarioContext context)
-    {
-        // The registered client replaces the one that AddCoordination would create.
-        using ServiceProvider services = new ServiceCollection()
-            .AddLogging()
-            .AddSingleton(client)
-            .AddCoordination("127.0.0.1:1").PersistDataProtectionKeys($"{context.Root}/keys").Services
-            .BuildServiceProvider();
-        return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
-    }
+    private static IXmlRepository RepositoryOf(ServiceProvider services) =>
+        services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
+
+    // The registered client replaces the one that AddCoordination would create.
+    private static ServiceProvider ServicesOf(ICoordinationClient client, ScenarioContext context) => new ServiceCollection()
+        .AddLogging()
+        .AddSingleton(client)
+        .AddCoordination("127.0.0.1:1").PersistDataProtectionKeys($"{context.Root}/keys").Services
+        .BuildServiceProvider();
 }
