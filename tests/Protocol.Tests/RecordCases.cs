@@ -182,6 +182,12 @@ internal static class RecordCases
     [
         new RecordCase<QuorumPacket>(Generators.QuorumPacket),
         new RecordCase<AuthId>(Generators.AuthId),
+        new RecordCase<QueueEntry>(
+            from parents in Gen.Choose(0, QueueEntry.MaxParents)
+            from temporary in Integers
+            from acls in Gen.Elements<IReadOnlyList<Acl>?>(null, Acl.Open).ArrayOf(parents)
+            from lists in Gen.Elements(true, false)
+            select new QueueEntry(parents, temporary, acls, lists)),
         new RecordCase<QuorumAuthPacket>(
             from magic in Longs from status in Integers from token in Buffers select new QuorumAuthPacket(magic, status, token)),
         new RecordCase<LearnerInfo>(Generators.LearnerInfo),

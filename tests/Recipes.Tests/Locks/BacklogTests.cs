@@ -74,7 +74,7 @@ public sealed class BacklogTests : IAsyncDisposable
         RecipeContext context = RecipeContext.Of(client) with { Time = time };
         var window = new EntryWindow();
         var answer = new TaskCompletionSource<bool>();
-        Task[] calls = [.. Enumerable.Range(0, Callers).Select(_ => EnterAsync())];
+        Task[] calls = [.. Enumerable.Range(0, Callers).Select(EnterAsync)];
         client.ConnectionProblem = isOutage ? "The server is down." : null;
         client.Before = static (_, _, token) => new TaskCompletionSource().Task.WaitAsync(token);
 
@@ -85,9 +85,9 @@ public sealed class BacklogTests : IAsyncDisposable
         Assert.Equal(isOutage ? Window : Callers, calls.Count(static call => call.IsCompletedSuccessfully));
         Assert.All(calls.Where(static call => call.IsFaulted), static call => Assert.IsType<ConnectionUnavailableException>(call.Exception!.InnerException));
 
-        async Task EnterAsync()
+        async Task EnterAsync(int number)
         {
-            using EntryWindow.Slot? slot = await window.TakeAsync(context, PathOf(0), default, default);
+            using EntryWindow.Slot? slot = await window.TakeAsync(context, PathOf(number), default, default);
             slot!.Sent();
             await answer.Task;
         }

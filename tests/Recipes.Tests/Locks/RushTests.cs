@@ -14,7 +14,7 @@ public sealed class RushTests : IAsyncLifetime
     private const int Callers = 300;
     private const int Leases = 10;
 
-    private static readonly int Window = EntryWindow.MaxBytes / EntryWindow.BytesOf(Path);
+    private const int Window = EntryWindow.MaxPerLock;
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Overtime = TimeSpan.FromMilliseconds(250);
 

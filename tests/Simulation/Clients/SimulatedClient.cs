@@ -510,11 +510,10 @@ internal sealed class SimulatedClient
             case OperationKind.Create:
                 Write(New(_random.NextBool(500) ? OpCode.Create : OpCode.Create2, CreateMode.Persistent));
                 break;
-            case OperationKind.CreateSequential when _isOfferedEntries && _random.NextBool(500):
-                EnterOrLeave();
-                break;
             case OperationKind.CreateSequential:
-                Write(New(OpCode.Create2, _random.NextBool(300) ? CreateMode.EphemeralSequential : CreateMode.PersistentSequential));
+                Write(_isOfferedEntries && _random.NextBool(500)
+                    ? EntryOrRelease()
+                    : New(OpCode.Create2, _random.NextBool(300) ? CreateMode.EphemeralSequential : CreateMode.PersistentSequential));
                 break;
             case OperationKind.CreateEphemeral:
                 Write(New(OpCode.Create, CreateMode.Ephemeral));
@@ -581,20 +580,19 @@ internal sealed class SimulatedClient
         Send(request);
     }
 
-    private void EnterOrLeave()
+    private Request EntryOrRelease()
     {
         if (_entered is { } path)
         {
             _entered = null;
-            Write(NewRequest(OpCode.Delete, path));
-            return;
+            return NewRequest(OpCode.Delete, path);
         }
 
         string parent = Path();
         int levels = parent.Count('/') - (_random.NextBool(100) ? 1 : 0);
         Request request = NewRequest(OpCode.Create2, parent + "/q", Value(), CreateMode.EphemeralSequential);
         request.Entry = new(levels, levels - _random.Below(2), Acls: null, Lists: _random.NextBool(800));
-        Write(request);
+        return request;
     }
 
     private void Read(OperationKind operation)

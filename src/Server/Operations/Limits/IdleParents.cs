@@ -106,6 +106,7 @@ internal sealed class IdleParents(QuotaTable quotas, PendingChanges pending)
         if (!_shares.TryGetValue(quota, out Share? share))
             return 0;
 
+        // The order only decides which deletions share a transaction. Every one of these parents is empty.
         foreach (Parent parent in share.Waiting)
             Move(parent, _due);
         share.Waiting.Clear();
