@@ -132,6 +132,7 @@ internal sealed class PendingChanges
             _acls.Changed(path, Zxid);
         Growth.Delete(path, znode.Data.Length);
         Quotas.Deleted(path, znode.Data.Length);
+        Quotas.IdleParents.Deleted(znode, parent);
         Digest -= znode.Digest;
         znode.Digest = 0;
         znode.Exists = false;

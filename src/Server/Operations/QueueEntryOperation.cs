@@ -51,7 +51,7 @@ internal sealed class QueueEntryOperation(bool lists) : CreateOperation(OpCode.C
         }
 
         for (int level = 0; level < Math.Min(missing, entry.Temporary); level++)
-            pending.Quotas.IdleParents.Track(creates[missing - 1 - level].Path, pending.Zxid.Value);
+            pending.Quotas.IdleParents.Track(creates[missing - 1 - level].Path);
         return multi;
     }
 

@@ -31,7 +31,7 @@ public sealed class IdleParentTests
         _driver.Advance(IdleParents.BatchWait + 1);
 
         Assert.Equal(["held"], _client.Children("/locks"));
-        Assert.Equal(2, _driver.Log.Count - transactions);
+        Assert.Equal(1, _driver.Log.Count - transactions);
         _client.Delete("/locks/held/q0000000000");
         _driver.Advance(ReusedWait);
         Assert.Empty(_client.Children("/locks"));
@@ -106,7 +106,7 @@ public sealed class IdleParentTests
         _client.EnterAndLeave("/locks/a");
         _client.EnterAndLeave("/locks/a");
 
-        _driver.Advance(IdleParents.UrgentWait + IdleParents.BatchWait);
+        _driver.Advance(CleanupPressure.CheckInterval + IdleParents.BatchWait);
 
         Assert.Empty(_client.Children("/locks"));
     }
@@ -200,6 +200,38 @@ public sealed class IdleParentTests
 
         Assert.DoesNotContain(_driver.Trace, static trace => trace.Kind == TraceKind.QuotaExceeded);
         Assert.Single(_client.Children("/locks"));
+    }
+
+    [Fact]
+    public void A_full_quota_is_searched_again_after_a_release_and_gives_no_credit_for_a_container_with_data()
+    {
+        QueueEntryTests.SetQuota(_client, "/locks", 3);
+        _client.Call(OpCode.CreateContainer, new CreateRequest("/locks/data", [1], Acl.Open, CreateMode.Container));
+        _client.EnterAndLeave("/locks/data");
+        string held = _client.Enter("/locks/a").Path;
+        _client.Delete(held);
+        held = _client.Enter("/locks/a").Path;
+        _driver.Advance(0);
+        Assert.Equal(ErrorCode.NoNode, _client.Error(OpCode.Create2, QueueEntries.Request("/locks/b")));
+
+        _client.Delete(held);
+        _client.EnterAndLeave("/locks/b");
+        _driver.Advance(0);
+
+        Assert.Equal(["data", "b"], _client.Children("/locks"));
+    }
+
+    [Fact]
+    public void A_parent_that_is_held_at_its_check_is_deleted_after_its_release()
+    {
+        _client.EnterAndLeave("/locks/a");
+        string held = _client.Enter("/locks/a").Path;
+        _driver.Advance(ReusedWait);
+
+        _client.Delete(held);
+        _driver.Advance(ReusedWait);
+
+        Assert.Empty(_client.Children("/locks"));
     }
 
     [Fact]

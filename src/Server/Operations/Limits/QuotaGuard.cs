@@ -18,7 +18,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
 
     public QuotaAllowance Allowance { get; } = new();
 
-    public IdleParents IdleParents { get; } = new(quotas, pending);
+    public IdleParents IdleParents { get; } = new(tree, quotas, pending);
 
     /// <summary>In a multi, every operation is accepted here, and the balance decides at its end.</summary>
     public QuotaBalance Balance { get; } = new();
@@ -80,8 +80,9 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
         {
             long znodes = usage.Count + count;
             long most = limits.CountHardLimit is > -1 and long hard ? hard : limits.Count;
-            if (count > 0 && most > -1 && znodes > most)
-                znodes -= IdleParents.Reclaim(quota);
+            bool rejects = limits.CountHardLimit > -1 && pending.Rules.EnforceQuota;
+            if (count > 0 && most > -1 && znodes > most && (rejects || !WasJustReported(quota)))
+                znodes -= quota.IdleZnodes ??= IdleParents.Reclaim(quota, usage.Count);
             bool countFits = count == 0 || IsWithin(quota, "count", "CountLimit", znodes, limits.Count, limits.CountHardLimit);
             bool bytesFit = bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit);
             return (countFits ? QuotaExcess.None : QuotaExcess.Count) | (bytesFit ? QuotaExcess.None : QuotaExcess.Bytes);
@@ -156,13 +157,14 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
         return !isHard;
     }
 
+    private bool WasJustReported(Quota quota) => pending.Time - quota.ReportedAt is >= 0 and < ReportInterval;
+
     private bool ShouldReport(Quota quota)
     {
-        long now = pending.Time;
-        if (quota.ReportedAt is { } before && now >= before && now - before < ReportInterval)
+        if (WasJustReported(quota))
             return false;
 
-        quota.ReportedAt = now;
+        quota.ReportedAt = pending.Time;
         return true;
     }
 

@@ -19,6 +19,9 @@ internal sealed class Quota(string path)
 
     /// <summary>The number of writes that this server has rejected because of the quota.</summary>
     public long Rejected { get; set; }
+
+    /// <summary>The result of <see cref="IdleParents.Reclaim"/> until a commit may change it, so that rejected creates do not repeat the search.</summary>
+    public int? IdleZnodes { get; set; }
 }
 
 /// <summary>
@@ -170,6 +173,8 @@ internal sealed class QuotaTable
         if (Find(path) is not { } quota || _tree.Find(quota.UsagePath) is not { } znode)
             return;
 
+        if (count < 0 || quota.IdleZnodes > 0)
+            quota.IdleZnodes = null;
         QuotaText usage = QuotaText.Read(znode.Data.Span);
         usage.Bytes = unchecked(usage.Bytes + bytes);
         usage.Count = unchecked(usage.Count + count);

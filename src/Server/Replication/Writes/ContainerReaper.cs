@@ -29,6 +29,7 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     private const int BatchesPerBacklog = 128;
 
     private readonly Queue<string> _due = new();
+    private readonly CleanupPressure _pressure = new(limit);
     private readonly bool _isPaced = options.ContainerMaxPerMinute != int.MaxValue;
     private long _nextScan = long.MaxValue;
     private long _nextSlice;
@@ -37,8 +38,6 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
     private int _keptContainers;
     private int _batchSize;
     private bool _isScanning;
-
-    public CleanupPressure Pressure { get; } = new(limit);
 
     /// <summary>The scan pauses while this many paths await deletion. Without a rate limit, one iteration deletes them all.</summary>
     private int MaxDue => _isPaced ? 10_000 : _batchSize;
@@ -68,6 +67,10 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
             ? Math.Min(configured > 0 ? configured : long.MaxValue, options.ContainerCheckIntervalMilliseconds)
             : configured;
     }
+
+    /// <summary>Returns when an idle parent's wait ends. It is short while memory or a large quota is running out.</summary>
+    public long EndOf(int wait, CommittedState state, long now) =>
+        now + (_pressure.IsHigh(state.Tree, state.Quotas, now) ? Math.Min(wait, CleanupPressure.CheckInterval) : wait);
 
     public void Start(long now)
     {
@@ -119,7 +122,7 @@ internal sealed class ContainerReaper(ReplicaOptions options, TreeLimit limit)
 
     private void ScanSlice(DataTree tree, QuotaTable quotas, ReplicaTime now)
     {
-        bool isUrgent = Pressure.IsHigh(tree, quotas, now.MonotonicMilliseconds);
+        bool isUrgent = _pressure.IsHigh(tree, quotas, now.MonotonicMilliseconds);
         long creatorsTime = isUrgent ? 0 : Math.Min(CreatorsTime, options.ContainerCheckIntervalMilliseconds);
         _batchSize = isUrgent ? Slice : Math.Clamp(Backlog(tree.Indexes) / BatchesPerBacklog, SmallestBatch, Slice);
         _nextSlice = now.MonotonicMilliseconds;

@@ -41,10 +41,7 @@ internal sealed class Housekeeping(
         : long.MaxValue;
 
     // On a full disk, the deletions would use the space that is reserved for sessions.
-    private long NextIdleParents =>
-        proposer.IdleParents.HasIdle && !serving.RefusesWrites ? proposer.IdleParents.NextAt(context.Now, IsUrgent) : long.MaxValue;
-
-    private bool IsUrgent => _reaper.Pressure.IsHigh(applied.State.Tree, applied.State.Quotas, context.Now);
+    private long NextIdleParents => serving.RefusesWrites ? long.MaxValue : proposer.IdleParents.NextBatchAt;
 
     private bool IsBatchInFlight => applied.LastProcessed < _batchEnd;
 
@@ -76,8 +73,7 @@ internal sealed class Housekeeping(
         _reaper = new ContainerReaper(context.Options, context.Statistics.TreeLimit);
         _reaper.Start(context.Now);
         _batchEnd = Zxid.Zero;
-        proposer.IdleParents.IsEnabled = context.Options.DeletesIdleParents;
-        proposer.IdleParents.Adopt(applied.State.Tree, context.Now);
+        proposer.IdleParents.EndOf = context.Options.DeletesIdleParents ? wait => _reaper.EndOf(wait, applied.State, context.Now) : null;
         foreach (long owner in applied.State.Tree.Indexes.SessionsWithEphemerals())
         {
             if (serving.MayPropose && !applied.State.Sessions.TryGet(owner, out _))
@@ -147,7 +143,7 @@ internal sealed class Housekeeping(
 
     private bool TryDeleteIdleParents()
     {
-        if (proposer.Begin().Quotas.IdleParents.PrepareDeletion(context.Now, IsUrgent) is not { } deletes)
+        if (proposer.Begin().Quotas.IdleParents.PrepareDeletion(context.Now) is not { } deletes)
             return false;
 
         proposer.Propose(deletes);

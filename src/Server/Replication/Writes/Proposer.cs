@@ -61,7 +61,6 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         writer.Flush();
         log.Entries.Add(new LogEntrySpan(zxid, offset, log.Bytes.Length - offset));
         context.Peer.Propose(zxid, log.Bytes.WrittenSpan[offset..]);
-        IdleParents.Proposed(record, context.Now);
         context.Outbox.JoinsQueue = _handovers?.JoinsQueue(record, applied.State.Tree, context.Now) == true;
         long closeCost = record is CloseSessionTransaction ? CloseSessionOperation.CostOf(write.Session, applied.State) : 0;
         long clientBytes = write.Link is null ? 0 : log.Bytes.Length - offset + closeCost;
@@ -90,11 +89,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     }
 
     /// <summary>Discards the pending changes of the transactions that have now been applied to the tree.</summary>
-    public void Settle()
-    {
-        _pending.Settle(applied.LastProcessed);
-        IdleParents.Settle(applied.LastProcessed);
-    }
+    public void Settle() => _pending.Settle(applied.LastProcessed);
 
     /// <summary>Drops all pending changes, so that writes are validated against the current tree alone.</summary>
     public void Restart()
