@@ -112,12 +112,19 @@ internal abstract class ScanCommand : CliCommand
     private static async Task<RecipeReport> WithSharedServicesAsync(
         Invocation call, ZnodePath root, RecipeReport report, CancellationToken cancellationToken)
     {
-        RecipeReport shared = SharedPathOf(root, (await call.Connection.GetSettingsAsync(cancellationToken)).HasChroot) is { } path
-            ? await RecipeInspector.ScanAsync(await call.Connection.ConnectWithoutChrootAsync(cancellationToken), path, null, cancellationToken)
+        ConnectionContext settings = await call.Connection.GetSettingsAsync(cancellationToken);
+        CoordinationClient outside = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
+        RecipeReport shared = SharedPathOf(root, settings.HasChroot) is { } path
+            ? await RecipeInspector.ScanAsync(outside, path, null, cancellationToken)
             : new() { Services = [.. report.Services.Where(static service => service.Path.IsAtOrBelow(ApplicationRegistry.ServicesPath))] };
+
+        // An instance whose shared registration is denied still registers in its chroot, where only its own application finds it.
+        bool isSharing = await MissingPath.ExistsAsync(outside, ApplicationRegistry.ServicesPath, cancellationToken) is true;
+        IEnumerable<ServiceDescription> own = report.Services.Select(service =>
+            service with { IsPrivate = isSharing && !settings.OnServer(service.Path).IsAtOrBelow(ApplicationRegistry.ServicesPath) });
         return report with
         {
-            Services = [.. SharedInstances.Merge(shared.Services, report.Services).OrderBy(static service => service.Path)],
+            Services = [.. SharedInstances.Merge(shared.Services, own).OrderBy(static service => service.Path)],
             Skipped = [.. report.Skipped, .. shared.Skipped],
         };
     }

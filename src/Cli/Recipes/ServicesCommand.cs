@@ -11,15 +11,16 @@ internal sealed class ServicesCommand() : ScanCommand(
     protected override bool NeedsServices => true;
 
     protected override Listing List(Invocation call, RecipeReport report) => new(
-        report.Services.Select(static service => new { service.Name, service.Path, Instances = service.Instances.Select(Json) }),
+        report.Services.Select(static service =>
+            new { service.Name, service.Path, Private = service.IsPrivate, Instances = service.Instances.Select(Json) }),
         ["Service", "Instance", "Address", "State", "Age", "Path", "Process"],
         [.. report.Services.SelectMany(static service => service.Instances, Row)]);
 
     private static string?[] Row(ServiceDescription service, InstanceDescription found) =>
     [
         service.Name, found.Instance.Id, found.Instance.ToUri()?.OriginalString ?? found.Instance.Address,
-        found.IsAvailable ? "up" : "disabled", Formats.Duration(DateTimeOffset.UtcNow - found.Since), service.Path.Value,
-        found.Instance.Process,
+        (found.IsAvailable ? "up" : "disabled") + (service.IsPrivate ? " (private)" : ""),
+        Formats.Duration(DateTimeOffset.UtcNow - found.Since), service.Path.Value, found.Instance.Process,
     ];
 
     private static object Json(InstanceDescription found) => new

@@ -27,7 +27,11 @@ public sealed record RecipeReport
 /// <param name="Path">The parent of the instances' znodes.</param>
 /// <param name="Name">The name of the service.</param>
 /// <param name="Instances">The instances, sorted by ID.</param>
-public sealed record ServiceDescription(ZnodePath Path, string Name, IReadOnlyList<InstanceDescription> Instances);
+public sealed record ServiceDescription(ZnodePath Path, string Name, IReadOnlyList<InstanceDescription> Instances)
+{
+    /// <summary>Whether applications share services on these servers, but cannot find these instances through the shared path.</summary>
+    internal bool IsPrivate { get; init; }
+}
 
 /// <summary>Describes a registered instance of a service.</summary>
 /// <param name="Path">The path of its znode.</param>

@@ -78,7 +78,7 @@ internal static class MissingPath
     }
 
     /// <returns>Null if the client has no permission to find out.</returns>
-    private static async Task<bool?> ExistsAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
+    public static async Task<bool?> ExistsAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {
         try
         {
