@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-/// <summary>Runs the README's examples, unchanged, as the application <c>orders</c> of the production guide.</summary>
+/// <summary>Runs the examples that the README shows or links to, as the application <c>orders</c> of the production guide.</summary>
 public abstract class ReadmeExampleTests(ReadmePrograms programs) : IAsyncLifetime
 {
     private readonly ProductionEnsemble _production = new() { RelaxesTimeouts = true, MemberArguments = static _ => ["-DminSessionTimeout=500"] };
@@ -91,7 +91,7 @@ public abstract class ReadmeExampleTests(ReadmePrograms programs) : IAsyncLifeti
         await StartAsync(Programs.PathOf("Election"));
         await _instances[0].WaitForTextAsync(Elected, Hang.Limit, Cancellation);
         await StartAsync(Programs.PathOf("Election"));
-        await WaitForChildrenAsync("leaders/scheduler", 2);
+        await WaitForChildrenAsync(Programs.ElectionPath, 2);
         Assert.DoesNotContain(Elected, _instances[1].Output, StringComparison.Ordinal);
 
         Assert.True(await _instances[0].StopAsync(Hang.Limit));

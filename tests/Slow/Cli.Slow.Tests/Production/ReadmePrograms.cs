@@ -2,12 +2,12 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-/// <summary>The README's examples, as web projects outside the checkout that use freshly packed packages.</summary>
+/// <summary>The README's examples and three that it links to, as web projects outside the checkout that use freshly packed packages.</summary>
 public class ReadmePrograms : IAsyncLifetime
 {
-    private const string Usings = "using Coordination.Recipes;\nusing System.Reactive.Linq;\n";
+    private const string Usings = "using Coordination.Recipes;\n";
 
-    // In the order of the README.
+    // In the order of ReadPrograms.
     private static readonly string[] Names = ["Lock", "Endpoint", "Configuration", "Election", "Discovery", "Job", "Partitions"];
     private static readonly string[] Packages = ["Protocol", "Client", "Recipes", "AspNetCore", "ServiceDiscovery"];
 
@@ -17,22 +17,22 @@ public class ReadmePrograms : IAsyncLifetime
 
     private readonly TempDirectory _directory = new("readme-");
 
-    /// <summary>The folder of the README that has the examples.</summary>
-    protected virtual string Root => RepositoryRoot.Combine();
+    /// <summary>The path of the election in the example <c>Election</c>.</summary>
+    public virtual string ElectionPath => "leaders/invoices";
 
     public async ValueTask InitializeAsync()
     {
         await PackAsync();
         string readme = await File.ReadAllTextAsync(RepositoryRoot.Combine("README.md"), Cancellation);
         string version = readme.Split("dotnet add package Coordination.AspNetCore --version ")[1].Split(' ', '\n')[0];
-        string[] programs = Blocks(await File.ReadAllTextAsync(Path.Combine(Root, "README.md"), Cancellation), "csharp");
+        string[] programs = ReadPrograms();
         Assert.Equal(Names.Length, programs.Length);
 
         await WriteAsync("nuget.config", Blocks(readme, "xml").Single().Replace("/path/to/feed", _directory.Combine("feed"), StringComparison.Ordinal));
         foreach ((string name, string program) in Names.Zip(programs))
         {
             Directory.CreateDirectory(_directory.Combine(name));
-            await WriteAsync($"{name}/Program.cs", name == Names[0] ? program : Usings + program);
+            await WriteAsync($"{name}/Program.cs", program);
             await WriteAsync($"{name}/{name}.csproj", Project(name, version));
         }
 
@@ -56,6 +56,25 @@ public class ReadmePrograms : IAsyncLifetime
         GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
     }
+
+    protected virtual string[] ReadPrograms()
+    {
+        string[] readme = ExamplesOn(RepositoryRoot.Combine("README.md"));
+        string[] configuration = ExamplesOn(RepositoryRoot.Combine("docs/recipes/configuration.md"));
+        return
+        [
+            readme[0],
+            Usings + readme[1],
+
+            // The page's second example is the Rx subscription, which belongs before the end of the program.
+            configuration[0].Replace("app.Run();", configuration[1] + "app.Run();", StringComparison.Ordinal),
+            ExamplesOn(RepositoryRoot.Combine("docs/recipes/leadership.md"))[0],
+            ExamplesOn(RepositoryRoot.Combine("docs/recipes/discovery.md"))[0],
+            .. readme.Skip(2).Select(static program => Usings + program),
+        ];
+    }
+
+    private static string[] ExamplesOn(string file) => Blocks(File.ReadAllText(file), "csharp");
 
     private static string[] Blocks(string page, string language) =>
         [.. page.Split($"```{language}\n").Skip(1).Select(static block => block.Split("```")[0])];
@@ -97,9 +116,15 @@ public class ReadmePrograms : IAsyncLifetime
     private Task<string> DotnetAsync(params string[] arguments) => ProcessRunner.CheckAsync(
         "dotnet", [.. arguments, "-nodeReuse:false"], new() { WorkingDirectory = _directory.Path, Timeout = Hang.Limit * 3 }, Cancellation);
 
-    /// <summary>The examples of the latest release, on the current packages.</summary>
+    /// <summary>The examples of the latest release, whose README has all of them, on the current packages.</summary>
     public sealed class Released : ReadmePrograms
     {
-        protected override string Root => ReleasedBuild.Source;
+        public override string ElectionPath => "leaders/scheduler";
+
+        protected override string[] ReadPrograms() =>
+        [
+            .. ExamplesOn(Path.Combine(ReleasedBuild.Source, "README.md"))
+                .Select(static (program, i) => i == 0 ? program : $"{Usings}using System.Reactive.Linq;\n{program}"),
+        ];
     }
 }
