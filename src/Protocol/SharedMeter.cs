@@ -7,9 +7,9 @@ namespace Coordination.Protocol;
 
 /// <summary>The instruments of all clients, all recipes or all servers that have no <see cref="IMeterFactory"/>.</summary>
 /// <remarks>
-/// When a meter is disposed, OpenTelemetry stops listening to every existing instrument with the same names. So this meter is disposed only
-/// together with a host's, and is replaced at once. A <c>MetricCollector</c> would not follow, so that happens only if a listener does.
-/// Its users read <see cref="Current"/> for each measurement.
+/// When a host disposes its meter, OpenTelemetry stops listening to every existing instrument with the same names, and follows only new
+/// ones. A <c>MetricCollector</c> never follows. So each user keeps its instruments, and later users get a new generation only if a listener
+/// will follow. An unused generation is disposed only together with a host's meter, because it would end the metrics of everyone else.
 /// </remarks>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It lives as long as the process.")]
 internal sealed class SharedMeter<TInstruments>
@@ -17,24 +17,56 @@ internal sealed class SharedMeter<TInstruments>
 {
     private readonly string _name;
     private readonly Func<Meter, TInstruments> _publish;
+    private readonly Func<bool>? _mustStay;
     private readonly Lock _gate = new();
     private readonly MeterListener _disposals = new();
     private readonly ConditionalWeakTable<Meter, Instrument> _watched = [];
-    private Meter? _meter;
-    private volatile TInstruments? _current;
+    private readonly List<Generation> _generations = [];
+    private Generation? _current;
 
     /// <param name="name">The name of the meter.</param>
     /// <param name="publish">Creates the instruments on a new meter.</param>
-    public SharedMeter(string name, Func<Meter, TInstruments> publish)
+    /// <param name="mustStay">Whether <see cref="Current"/> may have users that did not <see cref="Join"/>.</param>
+    public SharedMeter(string name, Func<Meter, TInstruments> publish, Func<bool>? mustStay = null)
     {
-        (_name, _publish) = (name, publish);
+        (_name, _publish, _mustStay) = (name, publish, mustStay);
         _disposals.MeasurementsCompleted = (_, _) => Replace();
     }
 
-    /// <summary>Raised after <see cref="Current"/> has been replaced.</summary>
-    public event EventHandler? Replaced;
+    /// <summary>The instruments for a new user. They are published on first use.</summary>
+    public TInstruments Current
+    {
+        get
+        {
+            lock (_gate)
+            {
+                if (_current is null)
+                    _generations.Add(_current = new(new(_name)));
+                return _current.Instruments ??= _publish(_current.Meter);
+            }
+        }
+    }
 
-    public TInstruments Current => _current ?? Create();
+    /// <summary>Returns <see cref="Current"/>, which is not disposed before the caller passes it to <see cref="Leave"/>.</summary>
+    public TInstruments Join()
+    {
+        lock (_gate)
+        {
+            TInstruments instruments = Current;
+            _current!.Users++;
+            return instruments;
+        }
+    }
+
+    /// <summary>Reverses one <see cref="Join"/>. The instruments of a host are ignored.</summary>
+    public void Leave(TInstruments instruments)
+    {
+        lock (_gate)
+        {
+            if (_generations.Find(generation => generation.Instruments == instruments) is { } joined)
+                joined.Users--;
+        }
+    }
 
     /// <summary>Replaces <see cref="Current"/> when the meter of this instrument is disposed, if a listener will follow.</summary>
     public void ReplaceAfter(Instrument instrument)
@@ -42,12 +74,6 @@ internal sealed class SharedMeter<TInstruments>
         // Enabling an instrument a second time would also raise the event.
         if (_watched.TryAdd(instrument.Meter, instrument))
             _disposals.EnableMeasurementEvents(instrument);
-    }
-
-    private TInstruments Create()
-    {
-        lock (_gate)
-            return _current ??= _publish(_meter ??= new(_name));
     }
 
     /// <summary>Whether a listener would accept a second instrument with the name of one that is in use.</summary>
@@ -66,14 +92,23 @@ internal sealed class SharedMeter<TInstruments>
     {
         lock (_gate)
         {
-            if (_meter is null || !WouldBeFollowed(_meter))
-                return;
+            if (_current is not null && _mustStay?.Invoke() != true && WouldBeFollowed(_current.Meter))
+                _current = null;
 
-            // The host's other instruments may not have ended yet. Disposing first ends the streams that they share with this meter, so the
-            // new instruments get streams of their own.
-            _meter.Dispose();
-            _current = _publish(_meter = new(_name));
-            Replaced?.Invoke(this, EventArgs.Empty);
+            foreach (Generation unused in _generations.FindAll(generation => generation != _current && generation.Users == 0))
+            {
+                _generations.Remove(unused);
+                unused.Meter.Dispose();
+            }
         }
+    }
+
+    private sealed class Generation(Meter meter)
+    {
+        public Meter Meter { get; } = meter;
+
+        public TInstruments? Instruments { get; set; }
+
+        public int Users { get; set; }
     }
 }

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Coordination.Client;
 
-/// <summary>The gauges of the clients that share a meter.</summary>
+/// <summary>The gauges of one meter.</summary>
 internal sealed class ClientGauges
 {
     private static readonly SessionState[] States = Enum.GetValues<SessionState>();
@@ -10,7 +10,7 @@ internal sealed class ClientGauges
     private readonly Lock _gate = new();
     private readonly LinkedList<Source> _clients = [];
 
-    public ClientGauges PublishOn(Meter meter)
+    public ClientGauges(Meter meter)
     {
         meter.CreateObservableGauge(
             "coordination.client.session.state", () => Clients().SelectMany(StateOf), "{session}",
@@ -23,7 +23,6 @@ internal sealed class ClientGauges
         meter.CreateObservableGauge(
             "coordination.client.deletes.pending", () => Read(static client => client.Metrics.PendingDeletes), "{delete}",
             "Number of pending guaranteed deletes.");
-        return this;
     }
 
     /// <summary>Reports a client until the result is disposed. The <paramref name="tags"/> distinguish it from others, and can be empty.</summary>

@@ -9,7 +9,10 @@ namespace Coordination.Client;
 /// The client's metrics. They cost almost nothing without a listener. Listeners run on the measuring thread, possibly under the I/O lock,
 /// so their exceptions are caught here.
 /// </summary>
-internal sealed class ClientMetrics : IDisposable
+/// <param name="factory">The application's meter factory, or null to use the meter that all such clients share.</param>
+/// <param name="name">The tag value that distinguishes this client from others in the process, or null for no tag.</param>
+/// <param name="disabled">Whether to create no instruments.</param>
+internal sealed class ClientMetrics(IMeterFactory? factory, string? name, bool disabled) : IDisposable
 {
     // Buckets in seconds, from a local read to a call that waits through an outage. The default buckets assume milliseconds.
     private static readonly InstrumentAdvice<double> DurationBuckets = new()
@@ -17,43 +20,29 @@ internal sealed class ClientMetrics : IDisposable
         HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
     };
 
-    private static readonly ClientGauges SharedGauges = new();
-    private static readonly SharedMeter<Instruments> Shared = new(CoordinationDiagnostics.MeterName, static meter => new(meter, SharedGauges));
+    private static readonly SharedMeter<Instruments> Shared = new(CoordinationDiagnostics.MeterName, static meter => new(meter));
     private static readonly ConditionalWeakTable<Meter, Lazy<Instruments>> OfMeters = [];
+    private static int _openClients;
 
-    private readonly KeyValuePair<string, object?>[] _client;
-    private readonly Instruments? _own;
-    private readonly ClientGauges? _shownIn;
+    private readonly KeyValuePair<string, object?>[] _client = name is null ? [] : [new("coordination.client", name)];
+    private Instruments? _instruments;
     private int _pendingDeletes;
     private IDisposable? _gauges;
 
-    /// <summary>Creates the instruments.</summary>
-    /// <param name="factory">The application's meter factory, or null to use the meter that all such clients share.</param>
-    /// <param name="name">The tag value that distinguishes this client from others in the process, or null for no tag.</param>
-    /// <param name="disabled">Whether to create no instruments.</param>
-    public ClientMetrics(IMeterFactory? factory, string? name, bool disabled)
-    {
-        _client = name is null ? [] : [new("coordination.client", name)];
-        if (disabled)
-            return;
+    public static bool HasOpenClients => Volatile.Read(ref _openClients) > 0;
 
-        if (factory is not null)
-        {
-            // A gauge cannot be removed from its meter, so the meter's clients share one set of instruments.
-            _own = OfMeters.GetValue(factory.Create(CoordinationDiagnostics.MeterName), static meter => new(() => new(meter, new()))).Value;
-            Shared.ReplaceAfter(_own.LostSessions);
-        }
-
-        _shownIn = (_own ?? Shared.Current).Gauges;
-    }
-
-    public bool MeasuresDuration => Current is { Duration.Enabled: true };
+    public bool MeasuresDuration => _instruments is { Duration.Enabled: true };
 
     public int PendingDeletes => Volatile.Read(ref _pendingDeletes);
 
-    private Instruments? Current => _shownIn is null ? null : _own ?? Shared.Current;
-
-    public void Show(SessionLoop loop) => _gauges = _shownIn?.Add(loop, this, _client);
+    /// <summary>Reports the client until <see cref="Dispose"/>, which the client calls once.</summary>
+    public void Show(SessionLoop loop)
+    {
+        if (!disabled)
+            _instruments = factory is null ? Shared.Join() : InstrumentsOf(factory);
+        _gauges = _instruments?.Gauges.Add(loop, this, _client);
+        Interlocked.Increment(ref _openClients);
+    }
 
     /// <summary>Records the duration of an operation.</summary>
     /// <param name="error">The exception type or the server's error code, or null on success.</param>
@@ -67,7 +56,7 @@ internal sealed class ClientMetrics : IDisposable
             tags.Add("error.type", error);
         try
         {
-            Current!.Duration.Record(elapsed.TotalSeconds, tags);
+            _instruments!.Duration.Record(elapsed.TotalSeconds, tags);
         }
         catch (Exception)
         {
@@ -75,17 +64,31 @@ internal sealed class ClientMetrics : IDisposable
         }
     }
 
-    public void Reconnected() => Count(Current?.Reconnects);
+    public void Reconnected() => Count(_instruments?.Reconnects);
 
-    public void SessionLost() => Count(Current?.LostSessions);
+    public void SessionLost() => Count(_instruments?.LostSessions);
 
-    public void OutcomeUnknown() => Count(Current?.UnknownOutcomes);
+    public void OutcomeUnknown() => Count(_instruments?.UnknownOutcomes);
 
     /// <summary>Adds 1 when a guaranteed delete begins, or -1 when it ends.</summary>
     public void PendingDelete(int change) => Interlocked.Add(ref _pendingDeletes, change);
 
     /// <inheritdoc/>
-    public void Dispose() => _gauges?.Dispose();
+    public void Dispose()
+    {
+        Interlocked.Decrement(ref _openClients);
+        _gauges?.Dispose();
+        if (_instruments is not null)
+            Shared.Leave(_instruments);
+    }
+
+    private static Instruments InstrumentsOf(IMeterFactory host)
+    {
+        // A gauge cannot be removed from its meter, so the meter's clients share one set of instruments.
+        Instruments instruments = OfMeters.GetValue(host.Create(CoordinationDiagnostics.MeterName), static meter => new(() => new(meter))).Value;
+        Shared.ReplaceAfter(instruments.LostSessions);
+        return instruments;
+    }
 
     private void Count(Counter<long>? counter)
     {
@@ -99,7 +102,7 @@ internal sealed class ClientMetrics : IDisposable
         }
     }
 
-    private sealed class Instruments(Meter meter, ClientGauges gauges)
+    private sealed class Instruments(Meter meter)
     {
         public Histogram<double> Duration { get; } = meter.CreateHistogram(
             "coordination.client.operation.duration", "s", "Duration of client operations.", tags: null, DurationBuckets);
@@ -113,6 +116,6 @@ internal sealed class ClientMetrics : IDisposable
         public Counter<long> UnknownOutcomes { get; } = meter.CreateCounter<long>(
             "coordination.client.outcomes.unknown", "{write}", "Number of writes whose outcome is unknown because the response was lost.");
 
-        public ClientGauges Gauges { get; } = gauges.PublishOn(meter);
+        public ClientGauges Gauges { get; } = new(meter);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ServerMetrics
 
     private static readonly SharedMeter<Instruments> Shared = new(MeterName, static meter => new(meter));
 
-    private readonly Instruments? _own;
+    private readonly Instruments _instruments;
     private readonly Lock _gate = new();
     private readonly (Distribution SyncTimes, Distribution BatchSizes, Distribution SnapshotTimes) _disk = (new(), new(), new());
     private ConnectionEvents _events;
@@ -31,25 +31,12 @@ internal sealed class ServerMetrics
     /// <param name="meters">The host's factory, or null to use the meter that all such servers share.</param>
     public ServerMetrics(IMeterFactory? meters)
     {
-        if (meters is null)
-        {
-            // Publish the instruments now, so that a failing listener fails the start and not a measurement.
-            _ = Shared.Current;
-            return;
-        }
-
-        _own = new(meters.Create(MeterName));
-        Shared.ReplaceAfter(_own.SlowReaders);
+        _instruments = meters is null ? Shared.Join() : new(meters.Create(MeterName));
+        if (meters is not null)
+            Shared.ReplaceAfter(_instruments.SlowReaders);
     }
 
-    /// <summary>Raised when the servers without a factory have a new <see cref="Meter"/>.</summary>
-    public static event EventHandler SharedMeterReplaced
-    {
-        add => Shared.Replaced += value;
-        remove => Shared.Replaced -= value;
-    }
-
-    public Meter Meter => Current.Meter;
+    public Meter Meter => _instruments.Meter;
 
     public long OpenConnections => Volatile.Read(ref _connections);
 
@@ -66,30 +53,31 @@ internal sealed class ServerMetrics
 
     public RecoveryStatistics Recovery { get; set; }
 
-    private Instruments Current => _own ?? Shared.Current;
+    /// <summary>Releases the instruments. The server calls this once, when it has stopped or failed to start.</summary>
+    public void Close() => Shared.Leave(_instruments);
 
     /// <summary>Counts the frames that one loop iteration received and sent.</summary>
     public void Traffic(long received, long sent)
     {
         if (received > 0)
-            Current.Requests.Add(received);
+            _instruments.Requests.Add(received);
         if (sent > 0)
-            Current.PacketsSent.Add(sent);
+            _instruments.PacketsSent.Add(sent);
     }
 
     public void ConnectionOpened() => Interlocked.Increment(ref _connections);
 
     public void ConnectionClosed() => Interlocked.Decrement(ref _connections);
 
-    public void ConnectionRefused() => Count(ref _events.Refused, Current.ConnectionsRefused);
+    public void ConnectionRefused() => Count(ref _events.Refused, _instruments.ConnectionsRefused);
 
-    public void HandshakeFailed() => Count(ref _events.HandshakesFailed, Current.HandshakesFailed);
+    public void HandshakeFailed() => Count(ref _events.HandshakesFailed, _instruments.HandshakesFailed);
 
-    public void ConnectionDropped() => Count(ref _events.Dropped, Current.ConnectionsDropped);
+    public void ConnectionDropped() => Count(ref _events.Dropped, _instruments.ConnectionsDropped);
 
-    public void SessionlessExpired() => Count(ref _events.SessionlessExpired, Current.SessionlessExpired);
+    public void SessionlessExpired() => Count(ref _events.SessionlessExpired, _instruments.SessionlessExpired);
 
-    public void SlowReaderDisconnected() => Current.SlowReaders.Add(1);
+    public void SlowReaderDisconnected() => _instruments.SlowReaders.Add(1);
 
     public void LargeRequestRejected() => _events.LargeRequestsRejected++;
 
@@ -101,8 +89,8 @@ internal sealed class ServerMetrics
 
     public void Synced(TimeSpan duration, int entries)
     {
-        Current.SyncDuration.Record(duration.TotalSeconds);
-        Current.SyncBatch.Record(entries);
+        _instruments.SyncDuration.Record(duration.TotalSeconds);
+        _instruments.SyncBatch.Record(entries);
         lock (_gate)
         {
             _disk.SyncTimes.Add((long)duration.TotalMilliseconds);
@@ -112,7 +100,7 @@ internal sealed class ServerMetrics
 
     public void SnapshotWritten(TimeSpan duration)
     {
-        Current.SnapshotDuration.Record(duration.TotalSeconds);
+        _instruments.SnapshotDuration.Record(duration.TotalSeconds);
         lock (_gate)
             _disk.SnapshotTimes.Add((long)duration.TotalMilliseconds);
     }

@@ -97,6 +97,7 @@ internal sealed class ServerHost : IAsyncDisposable
                 poll?.Dispose();
 
             _storage.Dispose();
+            _metrics.Close();
             throw;
         }
     }
@@ -185,6 +186,7 @@ internal sealed class ServerHost : IAsyncDisposable
             else
                 _storage.Close();
             StatusMeter.Remove(_metrics);
+            _metrics.Close();
         }
 
         _audit?.ServerStopped();
@@ -211,6 +213,7 @@ internal sealed class ServerHost : IAsyncDisposable
             _loop.Dispose();
             _storage.Dispose();
             StatusMeter.Remove(_metrics);
+            _metrics.Close();
             _log.Flush();
         }
     }

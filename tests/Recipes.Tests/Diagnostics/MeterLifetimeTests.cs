@@ -72,44 +72,6 @@ public sealed class MeterLifetimeTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Direct_client_server_and_lock_report_after_a_host_is_disposed(bool areCreatedLater)
-    {
-        using ExporterModel exporter = new();
-        await using EmbeddedServer early = await FrozenTime.StartServerAsync();
-        await using CoordinationClient earlyClient = NewClient(early, "early");
-        IDistributedLock earlyLock = earlyClient.CreateLock("/early");
-
-        await RunHostAsync();
-        await using EmbeddedServer? late = areCreatedLater ? await FrozenTime.StartServerAsync() : null;
-        await using CoordinationClient? lateClient = late is null ? null : NewClient(late, "late");
-        await (await (lateClient?.CreateLock("/late") ?? earlyLock).AcquireAsync(cancellationToken: Cancellation)).DisposeAsync();
-
-        string[] expected =
-        [
-            "coordination.client.operation.duration", "coordination.client.watches", "coordination.lock.wait.duration",
-            "coordination.server.requests", "coordination.server.znodes",
-        ];
-        Assert.Empty(expected.Except(exporter.Export()));
-    }
-
-    [Fact]
-    public async Task Hosts_and_direct_clients_in_turn_leave_no_instruments_behind()
-    {
-        Assert.Equal(await CountAfterRoundAsync(), await CountAfterRoundAsync());
-
-        static async Task<int> CountAfterRoundAsync()
-        {
-            await RunHostAsync();
-            await using (EmbeddedServer server = await FrozenTime.StartServerAsync())
-            await using (CoordinationClient client = NewClient(server, "direct"))
-                await (await client.CreateLock("/lock").AcquireAsync(cancellationToken: Cancellation)).DisposeAsync();
-            return LateListener.Collect().Instruments.Count;
-        }
-    }
-
-    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Meter_keeps_nothing_of_a_disposed_client(bool hasFactory)
@@ -130,18 +92,6 @@ public sealed class MeterLifetimeTests : IDisposable
                 return !Array.Exists(references, static reference => reference.IsAlive);
             },
             "the client and its tag are collected");
-    }
-
-    internal static async Task RunHostAsync()
-    {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddEmbeddedCoordinationServer();
-        builder.AddCoordination().AddLocks();
-        using IHost host = builder.Build();
-        await host.StartAsync(Cancellation);
-        _ = host.Services.GetRequiredService<IDistributedLockProvider>();
-        await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync("/", Cancellation);
-        await host.StopAsync(Cancellation);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

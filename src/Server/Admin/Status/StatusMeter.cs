@@ -15,27 +15,19 @@ internal sealed class StatusMeter(Meter meter)
     private static readonly ConditionalWeakTable<Meter, StatusMeter> OfMeters = [];
     private static ImmutableList<RunningServer> _running = [];
 
-    static StatusMeter() =>
-        ServerMetrics.SharedMeterReplaced += static (_, _) => _running.ForEach(static server => PublishOnce(server.Metrics.Meter));
-
     private delegate IEnumerable<Measurement<long>> Reader(ServerStatus status);
 
     /// <summary>Reports a server until <see cref="Remove"/> is called.</summary>
     public static void Add(ServerMetrics metrics, StatusSource source)
     {
         ImmutableInterlocked.Update(ref _running, servers => servers.Add(new(metrics, new(source))));
-        PublishOnce(metrics.Meter);
+        var instruments = new StatusMeter(metrics.Meter);
+        if (OfMeters.TryAdd(metrics.Meter, instruments))
+            instruments.Publish();
     }
 
     public static void Remove(ServerMetrics metrics) =>
         ImmutableInterlocked.Update(ref _running, servers => servers.RemoveAll(server => server.Metrics == metrics));
-
-    private static void PublishOnce(Meter meter)
-    {
-        var instruments = new StatusMeter(meter);
-        if (OfMeters.TryAdd(meter, instruments))
-            instruments.Publish();
-    }
 
     private void Publish()
     {
