@@ -11,6 +11,8 @@ namespace Coordination.Recipes.Tests;
 /// What a host's disposal does to directly created clients, recipes and servers. OpenTelemetry then needs new instruments, but a
 /// <c>MetricCollector</c> listens only to the first one that matches.
 /// </summary>
+/// <remarks>These tests run alone, because the gauges of a server wait for its status with a real timeout.</remarks>
+[Collection(nameof(ProcessWideTracing))]
 public sealed class SharedMeterTests : IAsyncLifetime
 {
     private const string Waits = "coordination.lock.wait.duration";
