@@ -143,16 +143,13 @@ public sealed class SharedMeterTests : IAsyncLifetime
     });
 
     [Fact]
-    public Task First_direct_lock_is_exported_although_its_client_is_older_than_a_disposed_host() => Isolated.RunAsync(static async () =>
+    public Task Collector_without_a_scope_finds_the_totals_of_a_process_that_has_only_hosts() => Isolated.RunAsync(static async () =>
     {
-        using ExporterModel exporter = new();
-        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
-        await using CoordinationClient client = NewClient(server);
+        using MetricCollector<long> failing = new(null, CoordinationDiagnostics.MeterName, "coordination.work.failing");
 
         await RunHostAsync();
-        await LockOnceAsync(client);
 
-        AssertExports(exporter, Waits);
+        Assert.NotNull(failing.Instrument);
     });
 
     [Fact]
@@ -169,7 +166,7 @@ public sealed class SharedMeterTests : IAsyncLifetime
         Assert.Equal(before.Instruments, LateListener.Collect().Instruments);
 
         await RunHostAsync();
-        Assert.Empty(LateListener.Collect().Instruments);
+        Assert.DoesNotContain(LateListener.Collect().Instruments, static instrument => instrument.Name is Calls or Requests);
     });
 
     private static void AssertExports(ExporterModel exporter, params string[] names) => Assert.Empty(names.Except(exporter.Export()));

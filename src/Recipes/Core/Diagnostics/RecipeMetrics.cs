@@ -41,6 +41,9 @@ internal sealed class RecipeMetrics
     {
         _instruments = new(factory.Create(new MeterOptions(MeterName)));
         WithoutHost.ReplaceAfter(_instruments.JobAbandoned);
+
+        // The totals belong to the process, so a collector finds them without a host's scope.
+        _ = WithoutHost.Current;
     }
 
     private RecipeMetrics(Instruments? instruments) => _instruments = instruments;
