@@ -44,10 +44,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                         mayExist = true;
                         SentCreate sent = operations.SendCreate(named, data, options, isRetry: attempt > 1, cancellationToken);
                         await sent.Listed;
-                        Reply<Create2Response> answer = await sent.Response;
-                        if (sent.MustRelist)
-                            await (sent = sent.Relist(cancellationToken)).Listed;
-                        response = sent.Finish(answer);
+                        response = sent.Finish(await sent.Response);
                     }
                     catch (ConnectionUnavailableException)
                     {

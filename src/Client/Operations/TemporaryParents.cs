@@ -6,9 +6,6 @@ namespace Coordination.Client;
 /// <param name="Czxid">The zxid of its create, which distinguishes it from a later znode at the same path.</param>
 internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
-/// <summary>A successful <see cref="QueueEntry"/>, which has created the nearest <paramref name="Created"/> of its parents.</summary>
-internal readonly record struct EnteredQueue(ZnodePath Parent, int Created, long Czxid, ZnodePath Kept);
-
 /// <summary>
 /// Tracks the parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>: which parents probably exist, and which ones this
 /// client created and may delete. Times are values of <see cref="ClientTime.Milliseconds"/>.
@@ -28,10 +25,7 @@ internal sealed class TemporaryParents
     private const long SharedTrust = SharedIdleTime / 2;
     private const long DeniedTrust = 600_000;
 
-    private const int MaxRecentEntries = 256;
-
     private readonly Lock _gate = new();
-    private readonly Queue<EnteredQueue> _recentEntries = new();
     private readonly Dictionary<ZnodePath, Parent> _parents = [];
     private volatile bool _containersUnknown;
     private volatile bool _refusesValues;
@@ -101,26 +95,6 @@ internal sealed class TemporaryParents
         }
     }
 
-    /// <summary>
-    /// Records a create whose parents the server deletes. They are tracked only to refuse values in them. The latest ones are remembered,
-    /// so that a closing client can delete them without the server's delay.
-    /// </summary>
-    public void Entered(in EnteredQueue entry, bool refusesValues, long now)
-    {
-        lock (_gate)
-        {
-            if (refusesValues)
-            {
-                Track(entry, now);
-                return;
-            }
-
-            if (_recentEntries.Count == MaxRecentEntries)
-                _recentEntries.Dequeue();
-            _recentEntries.Enqueue(entry);
-        }
-    }
-
     /// <summary>Marks a parent and its ancestors for <see cref="ParentValues"/>, as far as this client has created them.</summary>
     public void RefuseValues(ZnodePath parent)
     {
@@ -148,11 +122,8 @@ internal sealed class TemporaryParents
         List<OwnedParent> due = [];
         lock (_gate)
         {
-            while (isClosing && _recentEntries.TryDequeue(out EnteredQueue entry))
-                Track(entry, now);
             foreach ((ZnodePath path, Parent parent) in _parents)
             {
-                parent.IsLeftToServer &= !isClosing;
                 if (parent.Czxid == 0)
                 {
                     if (!parent.IsTrusted(now))
@@ -182,8 +153,6 @@ internal sealed class TemporaryParents
         lock (_gate)
         {
             if (current.NumChildren > 0 || !_parents.TryGetValue(owned.Path, out Parent? parent) || parent.Czxid != owned.Czxid)
-                return false;
-            if (parent.IsLeftToServer)
                 return false;
 
             // Each child adds 2 to cversion (its create and its delete), so equality means that no other client has created a child.
@@ -224,22 +193,6 @@ internal sealed class TemporaryParents
         }
     }
 
-    private void Track(in EnteredQueue entry, long now)
-    {
-        TrackCreated(entry.Parent, entry.Created, entry, now);
-        ChildAnswered(entry.Parent, ErrorCode.Ok, now);
-    }
-
-    private void TrackCreated(ZnodePath path, int levels, in EnteredQueue entry, long now)
-    {
-        if (levels == 0)
-            return;
-
-        TrackCreated(path.Parent, levels - 1, entry, now);
-        ParentAnswered(path, ErrorCode.Ok, entry.Czxid, entry.Kept, now);
-        _parents[path].IsLeftToServer = true;
-    }
-
     private Parent? Use(ZnodePath path, long now)
     {
         if (path.IsRoot)
@@ -264,8 +217,6 @@ internal sealed class TemporaryParents
         public bool IsDenied { get; set; }
 
         public bool RefusesValues { get; set; }
-
-        public bool IsLeftToServer { get; set; }
 
         public long UsedAt { get; set; }
 

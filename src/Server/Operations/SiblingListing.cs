@@ -17,9 +17,6 @@ internal static class SiblingListing
 
     private const int MaxNameBytes = 8192;
 
-    /// <summary>The longest queue that the response to a <see cref="QueueEntry"/> lists. A client reads a longer one itself.</summary>
-    public const int MaxQueue = 1024;
-
     private static readonly byte[] OptInPath = Encoding.UTF8.GetBytes(SiblingEvents.OptInPath);
 
     public static bool IsOptIn(ReadOnlySpan<byte> path) => path.SequenceEqual(OptInPath);
@@ -46,27 +43,5 @@ internal static class SiblingListing
 
         GetChildrenOperation.WriteNames(parent, long.MaxValue, ref writer);
         parent.ToWireStat().Write(ref writer);
-    }
-
-    /// <summary>Lists a queue for the response to a <see cref="QueueEntry"/>, if the caller may read it and the names fit.</summary>
-    /// <returns>The size of the listing, or 0 if only the flag for a missing listing was written.</returns>
-    public static int WriteQueue(ReadOnlySpan<char> path, CommittedState state, ICaller caller, long space, ref JuteWriter writer)
-    {
-        if (state.Tree.Find(path) is { ChildCount: <= MaxQueue } parent && AccessControl.Allows(state.GoverningAcl(parent), Permissions.Read, caller.Identities))
-        {
-            long size = sizeof(int) + ZnodeStat.Size;
-            for (Znode? child = parent.FirstChild; child is not null; child = child.Value.NextSibling)
-                size += sizeof(int) + child.Value.Name.Length;
-            if (size <= space)
-            {
-                writer.WriteBoolean(true);
-                GetChildrenOperation.WriteNames(parent, size, ref writer);
-                parent.ToWireStat().Write(ref writer);
-                return (int)size;
-            }
-        }
-
-        writer.WriteBoolean(false);
-        return 0;
     }
 }

@@ -119,6 +119,8 @@ public sealed class IdleParentTests
             _client.EnterAndLeave($"/locks/{i}".PadRight(300, 'n'));
 
         _driver.Advance(Wait);
+        while (_driver.Replica.NextTickAt <= _driver.Now)
+            _driver.Advance(0);
 
         Assert.Empty(_client.Children("/locks"));
         Assert.All(_driver.Log, static entry => Assert.InRange(entry.Length, 0, 4096));

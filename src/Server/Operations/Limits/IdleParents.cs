@@ -4,8 +4,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Decides when the leader deletes the containers that a <see cref="QueueEntry"/> has created. The periodic scan deletes those that are not
-/// tracked here. A parent is not deleted with its last child, because kazoo creates the two in separate round trips.
+/// Decides when the leader deletes the containers that a <see cref="QueueEntry"/> has created, or that use the
+/// <see cref="QuotaAllowance"/>. The periodic scan deletes the others. A parent is not deleted with its last child, because kazoo creates a
+/// lock's parent and its contender in separate round trips.
 /// </summary>
 internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChanges pending)
 {
@@ -16,7 +17,7 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
     /// <summary>How long a due parent waits for others, so that the deletions share a transaction and an fsync.</summary>
     public const int BatchWait = 250;
 
-    private const int BatchCount = 256;
+    private const int BatchCount = 4096;
     private const int MaxPath = 2048;
     private const int MaxSearchedZnodes = 10_000;
     private const long InUse = long.MaxValue;
@@ -29,13 +30,20 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
     /// <summary>Returns the monotonic time at which a wait that starts now ends. While it is null, no parent is tracked.</summary>
     public Func<int, long>? EndOf { get; set; }
 
+    /// <summary>Whether containers outside the allowance are tracked too.</summary>
+    public bool IsEnabled { get; set; }
+
     public long NextBatchAt => _checks.TryPeek(out _, out long first) ? first + BatchWait : long.MaxValue;
 
     /// <summary>Tracks a container, unless the tracked paths already take an eighth of the memory that the tree may use.</summary>
-    public void Track(string path)
+    /// <param name="isInAllowance">If so, it is due even without a first child, or the parents of rejected znodes would use up the allowance.</param>
+    public void Track(string path, bool isInAllowance = false)
     {
-        if (EndOf is not null && path.Length <= MaxPath && _bytes < pending.Growth.Limit.Bytes / 8 && _dueAt.TryAdd(path, InUse))
+        bool fits = isInAllowance ? EndOf is not null : IsEnabled && path.Length <= MaxPath && _bytes < pending.Growth.Limit.Bytes / 8;
+        if (fits && _dueAt.TryAdd(path, InUse))
             _bytes += SizeOf(path);
+        if (isInAllowance)
+            Schedule(path, Wait);
     }
 
     public void Deleted(PendingZnode znode, PendingZnode parent)
@@ -54,7 +62,7 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
     /// </summary>
     public int Reclaim(Quota quota, long usage)
     {
-        if (EndOf is null || usage > MaxSearchedZnodes || tree.Find(quota.Path) is not { } root)
+        if (!IsEnabled || usage > MaxSearchedZnodes || tree.Find(quota.Path) is not { } root)
             return 0;
 
         int count = 0;
@@ -109,7 +117,8 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
         if (!_dueAt.TryGetValue(path, out long before))
             return false;
 
-        long due = _dueAt[path] = EndOf!(wait);
+        // The allowance is used only in a tree that is nearly full, where every other wait is cut short.
+        long due = _dueAt[path] = pending.Quotas.Allowance.Counts(path) ? EndOf!(0) + Wait : EndOf!(wait);
         if (due < before)
             _checks.Enqueue(path, due);
         return true;
@@ -138,8 +147,11 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
 
             _dueAt.Remove(path);
             _bytes -= SizeOf(path);
-            if (znode.Exists && IsDisposable(znode.Stat, znode.Data))
+            if (znode is { Exists: true, DataLength: 0, Stat.EphemeralOwner: ZnodeOwner.Container }
+                && (IsDisposable(znode.Stat, znode.Data) || pending.Quotas.Allowance.Counts(path)))
+            {
                 return path;
+            }
         }
 
         return null;

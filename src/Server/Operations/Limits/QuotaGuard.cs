@@ -48,7 +48,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
 
     public void Deleted(string path, int length)
     {
-        Allowance.Deleted(path, pending.Time);
+        Allowance.Deleted(path);
         if (Balance.Operation is not null && !Allowance.Counts(path) && quotas.Find(path) is { } quota)
             Balance.Add(quota, -1, -length, QuotaExcess.None);
     }
@@ -140,8 +140,11 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
 
     private bool TryAllowance(Quota quota, string path, int length, bool isContainer, Acl[] acl)
     {
-        TemporaryZnode znode = new(path, DataTree.MemoryOf(path, length) + tree.Acls.GrowthBy(acl), isContainer);
-        return Allowance.TryTake(quota, znode, pending.Growth.Limit.ReserveBytes, pending.Time);
+        long bytes = DataTree.MemoryOf(path, length) + tree.Acls.GrowthBy(acl);
+        bool fits = Allowance.TryTake(quota, path, bytes, pending.Growth.Limit.ReserveBytes);
+        if (fits && isContainer)
+            IdleParents.Track(path, isInAllowance: true);
+        return fits;
     }
 
     /// <summary>Checks one limit, and returns false if it is a hard one and exceeded. A hard limit overrides the soft limit.</summary>

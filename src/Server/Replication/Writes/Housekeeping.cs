@@ -22,9 +22,6 @@ internal sealed class Housekeeping(
     /// </summary>
     private const int CheckInterval = 100;
 
-    /// <summary>The most transactions with <see cref="IdleParents"/> in a batch, because clients' requests wait for it.</summary>
-    private const int MaxParentTransactions = 16;
-
     private const string OnRequest = "expired on request";
 
     private ContainerReaper _reaper = new(context.Options, context.Statistics.TreeLimit);
@@ -34,11 +31,7 @@ internal sealed class Housekeeping(
     /// <summary>When <see cref="Run"/> next has work, in monotonic milliseconds.</summary>
     public long NextAt => IsBatchInFlight
         ? _checkedAt + CheckInterval
-        : Math.Min(Math.Min(sessions.NextDeadline, NextIdleParents), Math.Min(_reaper.NextAt(applied.State.Tree, context.Now), NextAllowanceCheck));
-
-    private long NextAllowanceCheck => proposer.Allowance.NextContainerAt is { } due
-        ? context.Now + Math.Clamp(due - context.Time.WallMilliseconds, 0, QuotaAllowance.ContainerWait)
-        : long.MaxValue;
+        : Math.Min(Math.Min(sessions.NextDeadline, NextIdleParents), _reaper.NextAt(applied.State.Tree, context.Now));
 
     // On a full disk, the deletions would use the space that is reserved for sessions.
     private long NextIdleParents => serving.RefusesWrites ? long.MaxValue : proposer.IdleParents.NextBatchAt;
@@ -73,7 +66,9 @@ internal sealed class Housekeeping(
         _reaper = new ContainerReaper(context.Options, context.Statistics.TreeLimit);
         _reaper.Start(context.Now);
         _batchEnd = Zxid.Zero;
-        proposer.IdleParents.EndOf = context.Options.DeletesIdleParents ? wait => _reaper.EndOf(wait, applied.State, context.Now) : null;
+        proposer.IdleParents.IsEnabled = context.Options.DeletesIdleParents;
+        if (context.Options.ContainerCheckIntervalMilliseconds > 0)
+            proposer.IdleParents.EndOf = wait => _reaper.EndOf(wait, applied.State, context.Now);
         foreach (long owner in applied.State.Tree.Indexes.SessionsWithEphemerals())
         {
             if (serving.MayPropose && !applied.State.Sessions.TryGet(owner, out _))
@@ -105,15 +100,16 @@ internal sealed class Housekeeping(
             Expire(session, Invariant($"no heartbeat for {session.NegotiatedMilliseconds} ms"));
         }
 
-        int transactions = NextIdleParents <= context.Now ? MaxParentTransactions : 0;
-        while (MayContinue() && transactions > 0 && TryDeleteIdleParents())
-            transactions--;
+        if (MayContinue() && NextIdleParents <= context.Now && proposer.Begin().Quotas.IdleParents.PrepareDeletion(context.Now) is { } deletes)
+        {
+            proposer.Propose(deletes);
+            foreach (TransactionRecord delete in deletes.Records)
+                context.Trace(TraceKind.ContainerReaped, 0, ((DeleteTransaction)delete).Path);
+        }
 
         _reaper.Collect(applied.State.Tree, applied.State.Quotas, context.Time);
         while (MayContinue() && _reaper.TryTake(context.Now, out string? path))
             Reap(path);
-        while (MayContinue() && proposer.Allowance.TryTakeContainer(context.Time.WallMilliseconds, out string? path))
-            ReapFromAllowance(path);
         if (context.Peer.LastProposed != last)
             _batchEnd = context.Peer.LastProposed;
 
@@ -140,34 +136,6 @@ internal sealed class Housekeeping(
     }
 
     private void ProposeClose(long id) => proposer.Propose(CloseSessionOperation.Prepare(id, proposer.Begin()), id);
-
-    private bool TryDeleteIdleParents()
-    {
-        if (proposer.Begin().Quotas.IdleParents.PrepareDeletion(context.Now) is not { } deletes)
-            return false;
-
-        proposer.Propose(deletes);
-        foreach (TransactionRecord delete in deletes.Records)
-            context.Trace(TraceKind.ContainerReaped, 0, ((DeleteTransaction)delete).Path);
-        return true;
-    }
-
-    /// <summary>Deletes a container that uses the allowance, if it has neither children nor data.</summary>
-    private void ReapFromAllowance(string path)
-    {
-        if (context.Options.ContainerCheckIntervalMilliseconds <= 0)
-            return;
-
-        PendingChanges pending = proposer.Begin();
-        ZnodeView container = pending.Find(path);
-        if (!container.Exists || container.DataLength > 0)
-            return;
-        if (DeleteOperation.PrepareReaping(path, pending, QuotaAllowance.ContainerWait) is not DeleteTransaction record)
-            return;
-
-        proposer.Propose(record);
-        context.Trace(TraceKind.ContainerReaped, 0, path);
-    }
 
     private void Reap(string path)
     {

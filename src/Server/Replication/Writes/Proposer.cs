@@ -25,8 +25,6 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
     private readonly HandoverDetector? _handovers = context.IsStandalone ? new() : null;
     private PendingChanges _pending = NewPendingChanges(context, applied.State);
 
-    public QuotaAllowance Allowance => _pending.Quotas.Allowance;
-
     public IdleParents IdleParents => _pending.Quotas.IdleParents;
 
     /// <summary>Begins the next transaction.</summary>
