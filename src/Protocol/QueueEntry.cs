@@ -4,16 +4,16 @@ namespace Coordination.Protocol;
 
 /// <summary>
 /// A protocol extension with which one request enters a lock's queue. This record follows the <see cref="CreateRequest"/> of an ephemeral
-/// sequential <c>create2</c>, where other servers ignore it. The response then ends with the number of parents that were created, and a
-/// flag that says whether the parent's <see cref="GetChildren2Response"/> follows.
+/// sequential <c>create2</c>, where other servers ignore it. The response then ends with the number of parents that were created, and
+/// possibly the parent's <see cref="GetChildren2Response"/>.
 /// </summary>
-/// <param name="Parents">How many ancestors, counted from the parent upward, the server creates as containers if they are missing.</param>
+/// <param name="Parents">How many ancestors, counted from the parent upward, the server creates if they are missing: containers with the znode's ACL.</param>
 /// <param name="Temporary">How many of those the server deletes when they are idle, if this request created them.</param>
-/// <param name="Acls">The ACL of each of those ancestors. Null, here or in an element, stands for the ACL of the new znode.</param>
 /// <param name="Lists">Whether the client wants the parent's children.</param>
-internal readonly record struct QueueEntry(int Parents, int Temporary, IReadOnlyList<Acl>?[]? Acls, bool Lists) : IJuteRecord<QueueEntry>
+internal readonly record struct QueueEntry(int Parents, int Temporary, bool Lists) : IJuteRecord<QueueEntry>
 {
     public const int MaxParents = 16;
+    public const int MaxListed = 1024;
 
     /// <summary>"entr" in ASCII. It follows <see cref="StopNotice.OptIn"/>, and asks the server to say whether it offers the extension.</summary>
     public const int OptIn = 0x656E7472;
@@ -41,29 +41,13 @@ internal readonly record struct QueueEntry(int Parents, int Temporary, IReadOnly
         : null;
 
     /// <inheritdoc/>
-    public static QueueEntry Read(ref JuteReader reader)
-    {
-        (int parents, int temporary) = (reader.ReadInt32(), reader.ReadInt32());
-        if (parents is < 0 or > MaxParents)
-            throw new JuteFormatException(JuteError.InvalidValue, reader.Position, Invariant($"A create cannot name {parents} parents."));
-
-        IReadOnlyList<Acl>?[]? acls = null;
-        for (int level = 0; level < parents; level++)
-        {
-            if (reader.ReadAcls() is { } acl)
-                (acls ??= new IReadOnlyList<Acl>?[parents])[level] = acl;
-        }
-
-        return new(parents, temporary, acls, reader.ReadInt32() == EndWithListing);
-    }
+    public static QueueEntry Read(ref JuteReader reader) => new(reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32() == EndWithListing);
 
     /// <inheritdoc/>
     public void Write(ref JuteWriter writer)
     {
         writer.WriteInt32(Parents);
         writer.WriteInt32(Temporary);
-        for (int level = 0; level < Parents; level++)
-            writer.WriteAcls(Acls?[level]);
         writer.WriteInt32(Lists ? EndWithListing : EndWithoutListing);
     }
 }

@@ -185,9 +185,8 @@ internal static class RecordCases
         new RecordCase<QueueEntry>(
             from parents in Gen.Choose(0, QueueEntry.MaxParents)
             from temporary in Integers
-            from acls in Gen.Elements<IReadOnlyList<Acl>?>(null, Acl.Open).ArrayOf(parents)
             from lists in Gen.Elements(true, false)
-            select new QueueEntry(parents, temporary, acls, lists)),
+            select new QueueEntry(parents, temporary, lists)),
         new RecordCase<QuorumAuthPacket>(
             from magic in Longs from status in Integers from token in Buffers select new QuorumAuthPacket(magic, status, token)),
         new RecordCase<LearnerInfo>(Generators.LearnerInfo),

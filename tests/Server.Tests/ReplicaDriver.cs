@@ -44,6 +44,8 @@ internal sealed class ReplicaDriver : IClientHost
 
     public List<AuditRecord> Audit { get; } = [];
 
+    public List<SlowRequest> SlowRequests { get; } = [];
+
     public List<ClosedSession> ClosedSessions { get; } = [];
 
     public IEnumerable<Transaction> Transactions => Log.Select(static entry => TransactionCodec.Read(entry));
@@ -119,6 +121,7 @@ internal sealed class ReplicaDriver : IClientHost
 
         Trace.AddRange(outbox.Trace);
         Audit.AddRange(outbox.Audit);
+        SlowRequests.AddRange(outbox.SlowRequests);
         ClosedSessions.AddRange(outbox.ClosedSessions);
         outbox.Clear();
     }

@@ -21,7 +21,7 @@ internal sealed record MemberKinds
     public bool IsCurrent(long sid) => (Apache >> (int)sid & 1) == 0;
 
     /// <summary>The protocol version that a server announces.</summary>
-    public int VersionOf(long sid) => IsCurrent(sid) ? LearnerInfo.LatestVersion : LearnerInfo.ApacheVersion;
+    public int VersionOf(long sid) => IsCurrent(sid) ? LearnerInfo.QueueEntryVersion : LearnerInfo.ApacheVersion;
 
     /// <summary>Adds the quorum groups and vote weights to a configuration.</summary>
     public QuorumConfiguration Weigh(QuorumConfiguration members) =>

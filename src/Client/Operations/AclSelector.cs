@@ -21,16 +21,17 @@ internal sealed class AclSelector(DefaultAccess general, Func<ZnodePath, IReadOn
     public IReadOnlyList<Acl> For(ZnodePath path, IReadOnlyList<Acl>? wanted) =>
         (wanted ?? choose?.Invoke(path)) is { } own ? [.. own] : _general;
 
-    /// <summary>Returns the ACLs of a znode's parents from the nearest upward, or null if they equal the znode's own.</summary>
-    public IReadOnlyList<Acl>[]? ForParents(ZnodePath parent, int levels, IReadOnlyList<Acl>? wantedForChild)
+    /// <summary>Returns the ACL for a create if each of its parents would get the same one, and otherwise null.</summary>
+    public IReadOnlyList<Acl>? SharedWithParents(ZnodePath path, IReadOnlyList<Acl>? wanted)
     {
-        if (choose is null && wantedForChild is null)
-            return null;
+        IReadOnlyList<Acl> acl = For(path, wanted);
+        while ((choose is not null || wanted is not null) && !(path = path.Parent).IsRoot)
+        {
+            if (!For(path, wanted: null).SequenceEqual(acl))
+                return null;
+        }
 
-        var acls = new IReadOnlyList<Acl>[levels];
-        for (int level = 0; level < levels; level++, parent = parent.Parent)
-            acls[level] = For(parent, wanted: null);
-        return acls;
+        return acl;
     }
 
     /// <summary>Returns a selector with which other applications can read this one's services under a path, and add their own.</summary>

@@ -70,7 +70,9 @@ internal sealed class ClientComponents
         {
             SentCreate sent = Operations.SendCreate(path, data, options, isRetry: round > 1, cancellationToken);
             await sent.Listed;
-            (Reply<Create2Response> reply, ZnodeChildren? siblings) = sent.Finish(await sent.Response);
+            Reply<Create2Response> reply = await sent.Response;
+            await (sent = sent.Relist(cancellationToken)).Listed;
+            ZnodeChildren? siblings = sent.Finish(reply).Siblings;
             if (reply.Error == ErrorCode.Ok)
                 return new(Operations.Paths.FromServer(reply.Body.Path), data, reply.Body.Stat) { Siblings = siblings };
             if (reply.Error != ErrorCode.NoNode || !Operations.CreatesParentOf(path, options) || round == MaxParentRounds)

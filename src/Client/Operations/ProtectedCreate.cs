@@ -44,7 +44,9 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                         mayExist = true;
                         SentCreate sent = operations.SendCreate(named, data, options, isRetry: attempt > 1, cancellationToken);
                         await sent.Listed;
-                        response = sent.Finish(await sent.Response);
+                        Reply<Create2Response> answer = await sent.Response;
+                        await (sent = sent.Relist(cancellationToken)).Listed;
+                        response = sent.Finish(answer);
                     }
                     catch (ConnectionUnavailableException)
                     {

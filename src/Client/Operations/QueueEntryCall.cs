@@ -7,72 +7,46 @@ namespace Coordination.Client;
 internal sealed class QueueEntryCall(ZnodeOperations operations, CreateRequest create, QueueEntry entry, ZnodePath path, ZnodePath parent, ZnodePath kept)
     : Call<CreateRequest, Create2Response>(OpCode.Create2, DisconnectRule.OutcomeUnknown, create, path)
 {
-    private bool _isStandard;
-    private int _createdParents;
+    public EnteredQueue? Entered { get; private set; }
 
     public Listing? Siblings { get; private set; }
 
-    /// <summary>Whether the create has succeeded without the listing that the caller wants.</summary>
-    public bool LacksSiblings => entry.Lists && Siblings is null && Task is { IsCompletedSuccessfully: true, Result.Error: ErrorCode.Ok };
+    public bool LacksSiblings => entry.Lists && Entered is not null && Siblings is null;
 
     /// <summary>Returns the call, or null if the create cannot use the extension.</summary>
     public static QueueEntryCall? TryCreate(ZnodeOperations operations, ZnodePath path, byte[] data, CreateOptions options, ZnodePath parent, ZnodePath kept)
     {
         int levels = DepthOf(parent);
-        if (options is not { Kind: CreateKind.EphemeralSequential, TimeToLive: null } || levels > QueueEntry.MaxParents)
-            return null;
-
-        int temporary = parent.IsAtOrBelow(kept) ? levels - DepthOf(kept) : 0;
-        CreateRequest create = new(operations.Paths.ToServer(path), data, operations.Access.For(path, options.Acl), CreateMode.EphemeralSequential);
-        QueueEntry entry = new(levels, temporary, operations.Access.ForParents(parent, levels, options.Acl), options.ListSiblings);
-        return new(operations, create, entry, path, parent, kept);
-    }
-
-    /// <summary>
-    /// Drops the record, for a server that does not offer the extension, and returns the creates to send before this one. The call thus
-    /// keeps its place in the lock's queue.
-    /// </summary>
-    public PendingRequest[] FallBack()
-    {
-        _isStandard = true;
-        var creates = new PendingRequest[entry.Parents];
-        ZnodePath at = parent;
-        for (int level = 0; level < creates.Length; level++, at = at.Parent)
+        if (options is not { Kind: CreateKind.EphemeralSequential, TimeToLive: null } || levels > QueueEntry.MaxParents
+            || operations.Access.SharedWithParents(path, options.Acl) is not { } acl)
         {
-            CreateRequest body = new(operations.Paths.ToServer(at), [], entry.Acls?[level] ?? Body.Acl, CreateMode.Container);
-            creates[^(level + 1)] = new CreateParentRequest(operations.Parents, at, kept, body, this, operations.Loop.Time);
+            return null;
         }
 
-        return creates;
+        QueueEntry entry = new(levels, parent.IsAtOrBelow(kept) ? levels - DepthOf(kept) : 0, options.ListSiblings);
+        return new(operations, new(operations.Paths.ToServer(path), data, acl, CreateMode.EphemeralSequential), entry, path, parent, kept);
     }
 
-    /// <summary>Reports the response to the client's <see cref="TemporaryParents"/>.</summary>
-    public void Answered(in Reply<Create2Response> reply, bool refusesValues, long now)
-    {
-        if (_isStandard)
-            operations.Parents.ChildAnswered(parent, reply.Error, now);
-        else if (reply.Error == ErrorCode.Ok)
-            operations.Parents.Entered(new(parent, _createdParents, reply.Body.Stat.Czxid, kept), refusesValues, now);
-    }
+    /// <summary>Returns the creates to send first to a server that may ignore the record. The call thus keeps its place in the lock's queue.</summary>
+    public PendingRequest[] ParentCreates() => operations.GroupOf(this, list: null, parent, kept, Body.Acl)?[..^1] ?? [];
 
     /// <inheritdoc/>
     public override void WriteBody(ref JuteWriter writer)
     {
         base.WriteBody(ref writer);
-        if (!_isStandard)
-            entry.Write(ref writer);
+        entry.Write(ref writer);
     }
 
     /// <inheritdoc/>
     public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
     {
         base.Complete(header, ref reader, watches);
-        if (header.Error != ErrorCode.Ok || _isStandard || reader.Remaining == 0)
+        if (header.Error != ErrorCode.Ok)
             return;
 
-        _createdParents = Math.Clamp(reader.ReadInt32(), 0, entry.Parents);
-        if (reader.ReadBoolean())
-            Siblings = Listing.Read(ref reader);
+        // A server without the extension sends the plain response.
+        Entered = new(parent, reader.Remaining > 0 ? Math.Min(reader.ReadInt32(), entry.Parents) : 0, header.Zxid, kept);
+        Siblings = reader.Remaining > 0 ? Listing.Read(ref reader) : null;
     }
 
     private static int DepthOf(ZnodePath znode) => znode.IsRoot ? 0 : znode.Value.AsSpan().Count('/');

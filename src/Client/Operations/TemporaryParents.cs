@@ -6,6 +6,9 @@ namespace Coordination.Client;
 /// <param name="Czxid">The zxid of its create, which distinguishes it from a later znode at the same path.</param>
 internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
+/// <summary>A successful <see cref="QueueEntry"/>, which has created the nearest <paramref name="Created"/> of its parents.</summary>
+internal readonly record struct EnteredQueue(ZnodePath Parent, int Created, long Czxid, ZnodePath Kept);
+
 /// <summary>
 /// Tracks the parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>: which parents probably exist, and which ones this
 /// client created and may delete. Times are values of <see cref="ClientTime.Milliseconds"/>.
@@ -25,7 +28,10 @@ internal sealed class TemporaryParents
     private const long SharedTrust = SharedIdleTime / 2;
     private const long DeniedTrust = 600_000;
 
+    private const int MaxRecentEntries = 256;
+
     private readonly Lock _gate = new();
+    private readonly Queue<EnteredQueue> _recentEntries = new();
     private readonly Dictionary<ZnodePath, Parent> _parents = [];
     private volatile bool _containersUnknown;
     private volatile bool _refusesValues;
@@ -95,6 +101,20 @@ internal sealed class TemporaryParents
         }
     }
 
+    /// <summary>Records an entry. The server deletes its parents, so they are tracked only to refuse values, or when the client closes.</summary>
+    public void Entered(in EnteredQueue entry, bool refusesValues, long now)
+    {
+        lock (_gate)
+        {
+            if (refusesValues)
+                Track(entry, now);
+            else
+                _recentEntries.Enqueue(entry);
+            if (_recentEntries.Count > MaxRecentEntries)
+                _recentEntries.Dequeue();
+        }
+    }
+
     /// <summary>Marks a parent and its ancestors for <see cref="ParentValues"/>, as far as this client has created them.</summary>
     public void RefuseValues(ZnodePath parent)
     {
@@ -122,6 +142,8 @@ internal sealed class TemporaryParents
         List<OwnedParent> due = [];
         lock (_gate)
         {
+            while (isClosing && _recentEntries.TryDequeue(out EnteredQueue entry))
+                Track(entry, now);
             foreach ((ZnodePath path, Parent parent) in _parents)
             {
                 if (parent.Czxid == 0)
@@ -190,6 +212,17 @@ internal sealed class TemporaryParents
             _parents.TrimExcess();
             _isSwept = false;
             return true;
+        }
+    }
+
+    private void Track(in EnteredQueue entry, long now)
+    {
+        ZnodePath path = entry.Parent;
+        for (int level = 0; level == 0 || level < entry.Created; level++, path = path.IsRoot ? path : path.Parent)
+        {
+            if (entry.Created > 0)
+                ParentAnswered(path, ErrorCode.Ok, entry.Czxid, entry.Kept, now);
+            ChildAnswered(path, ErrorCode.Ok, now);
         }
     }
 

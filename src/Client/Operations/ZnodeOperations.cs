@@ -44,11 +44,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
             && QueueEntryCall.TryCreate(this, path, data, options, parent, under) is { } entry)
         {
             entry.CancelWith(cancellationToken);
-            return new(MeasureAsync("create", path, entry, entry.Task, expected), List: null, parent, this)
-            {
-                Entry = entry,
-                RefusesValuesInParents = options.RefuseValuesInParents,
-            };
+            return new(MeasureAsync("create", path, entry, entry.Task, expected), List: null, parent, this, options.RefuseValuesInParents, entry);
         }
 
         SiblingsCall? list = options.ListSiblings ? new(paths.ToServer(parent), parent) : null;
@@ -59,10 +55,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
-        return new(MeasureAsync("create", path, create, create.Task, expected, group), list, parent, kept is null ? null : this)
-        {
-            RefusesValuesInParents = options.RefuseValuesInParents,
-        };
+        return new(MeasureAsync("create", path, create, create.Task, expected, group), list, parent, kept is null ? null : this, options.RefuseValuesInParents);
     }
 
     public ValueTask<Znode?> TryGetAsync(ZnodePath path, CancellationToken cancellationToken)
@@ -220,7 +213,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
     /// <summary>
     /// Returns the requests to send together: parent creates, the create and the listing. Returns null for a create alone.
     /// </summary>
-    private PendingRequest[]? GroupOf(PendingRequest create, SiblingsCall? list, ZnodePath parent, ZnodePath? kept)
+    public PendingRequest[]? GroupOf(PendingRequest create, SiblingsCall? list, ZnodePath parent, ZnodePath? kept, IReadOnlyList<Acl>? parentAcl = null)
     {
         int levels = kept is null || Parents.ContainersUnknown || parent.Value.Length > MaxPipelinedPath
             ? 0
@@ -233,7 +226,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         group[levels] = create;
         for (int i = levels - 1; i >= 0; i--)
         {
-            var body = new CreateRequest(paths.ToServer(parent), [], access.For(parent, wanted: null), CreateMode.Container);
+            var body = new CreateRequest(paths.ToServer(parent), [], access.For(parent, parentAcl), CreateMode.Container);
             group[i] = new CreateParentRequest(Parents, parent, kept!.Value, body, create, loop.Time);
             parent = i > 0 ? parent.Parent : parent;
         }

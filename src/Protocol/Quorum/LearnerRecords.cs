@@ -22,11 +22,8 @@ internal readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion,
     /// </summary>
     public const int OwnVersion = 0x10003;
 
-    /// <summary>The protocol version of a server that, as the leader, handles a <see cref="QueueEntry"/>.</summary>
+    /// <summary>The protocol version of a server that, as the leader, handles a <see cref="QueueEntry"/> and deletes its parents in time.</summary>
     public const int QueueEntryVersion = 0x10004;
-
-    /// <summary>The protocol version that this release sends.</summary>
-    public const int LatestVersion = QueueEntryVersion;
 
     /// <summary>Gets a value indicating whether the learner is a Coordination server.</summary>
     public bool IsOwn => ProtocolVersion >= OwnVersion;

@@ -46,7 +46,7 @@ internal sealed record ZabOptions
     public int MaxNotificationInterval { get; init; } = 60_000;
 
     /// <summary>The protocol version that this server announces. Tests set Apache's version to be treated as an Apache server.</summary>
-    public int ProtocolVersion { get; init; } = Coordination.Protocol.LearnerInfo.LatestVersion;
+    public int ProtocolVersion { get; init; } = Coordination.Protocol.LearnerInfo.QueueEntryVersion;
 
     /// <summary>Whether observers receive commits from followers instead of the leader (<c>observerMasterPort</c>).</summary>
     public bool HasObserverMasters { get; init; }

@@ -309,6 +309,7 @@ internal sealed class Member : IAsyncDisposable
     private ZabOptions SettingsOf(CoordinationServerOptions options, DiskReserve reserve) => new()
     {
         Sid = _options.Own!.Id,
+        ProtocolVersion = options.ContainersPerMinute == int.MaxValue ? LearnerInfo.QueueEntryVersion : LearnerInfo.OwnVersion,
         Tick = (int)_tick.TotalMilliseconds,
         InitLimit = _options.InitLimit,
         SyncLimit = _options.SyncLimit,

@@ -26,8 +26,8 @@ internal sealed class QueueEntryOperation(bool lists) : CreateOperation(OpCode.C
         CreateRequest create = request.Read<CreateRequest>();
         QueueEntry entry = create.Mode == CreateMode.EphemeralSequential ? request.Read<QueueEntry>() : default;
         MultiOperation child = new(OpCode.Create, create.Path, create.Data, create.Acl, create.Mode);
-        int missing = 0;
-        for (int end = create.Path.LastIndexOf('/'); missing < entry.Parents && end > 0 && !pending.Find(create.Path.AsSpan(0, end)).Exists; missing++)
+        (int missing, int most) = (0, Math.Min(entry.Parents, QueueEntry.MaxParents));
+        for (int end = create.Path.LastIndexOf('/'); missing < most && end > 0 && !pending.Find(create.Path.AsSpan(0, end)).Exists; missing++)
             end = create.Path.LastIndexOf('/', end - 1);
         if (missing == 0)
             return Prepare(Code, child, pending, caller);
@@ -39,16 +39,13 @@ internal sealed class QueueEntryOperation(bool lists) : CreateOperation(OpCode.C
         for (int level = 0; level < missing; level++)
         {
             path = path[..path.LastIndexOf('/')];
-            creates[missing - 1 - level] = new(OpCode.CreateContainer, path, [], entry.Acls?[level] ?? create.Acl, CreateMode.Container);
+            creates[missing - 1 - level] = new(OpCode.CreateContainer, path, [], create.Acl, CreateMode.Container);
         }
 
+        // As with separate creates, a parent's failure shows as NoNode. The client then creates that parent, and learns the reason.
         MultiTransaction multi = MultiWriteOperation.Prepare(creates, pending, caller);
-        for (int i = 0; multi.Failed && i <= missing; i++)
-        {
-            // As with separate creates, a parent's failure shows as NoNode. The client then creates that parent, and learns the reason.
-            if (multi.Records[i] is ErrorTransaction error)
-                return i < missing ? new ErrorTransaction(ErrorCode.NoNode) : error;
-        }
+        if (multi.Records[^1] is ErrorTransaction error)
+            return error.Code == ErrorCode.RuntimeInconsistency ? new ErrorTransaction(ErrorCode.NoNode) : error;
 
         for (int level = 0; level < Math.Min(missing, entry.Temporary); level++)
             pending.Quotas.IdleParents.Track(creates[missing - 1 - level].Path);

@@ -6,7 +6,7 @@ namespace Coordination.Server.Operations;
 
 /// <summary>
 /// Appends a deleted znode's remaining siblings to its watch event, which saves the next lock holder a getChildren request. See
-/// <see cref="SiblingEvents"/>.
+/// <see cref="SiblingEvents"/>. The response to a <see cref="QueueEntry"/> has the same listing, with higher limits.
 /// </summary>
 internal static class SiblingListing
 {
@@ -21,13 +21,14 @@ internal static class SiblingListing
 
     public static bool IsOptIn(ReadOnlySpan<byte> path) => path.SequenceEqual(OptInPath);
 
-    /// <summary>Lists a deleted znode's siblings if the caller may read their parent and owns one of them, as a lock waiter does.</summary>
-    public static void TryWrite(string deleted, CommittedState state, ICaller caller, ref JuteWriter writer)
+    /// <summary>Lists a znode's siblings if the caller may read their parent and owns one of them, as a lock waiter does.</summary>
+    /// <returns>The size of the listing, or 0 if it is omitted.</returns>
+    public static long TryWrite(string path, CommittedState state, ICaller caller, ref JuteWriter writer, int most = MaxChildren, long space = MaxNameBytes)
     {
-        if (state.Tree.Find(deleted.AsSpan(0, deleted.LastIndexOf('/'))) is not { ChildCount: <= MaxChildren } parent
+        if (state.Tree.Find(path.AsSpan(0, path.LastIndexOf('/'))) is not { } parent || parent.ChildCount > most
             || !AccessControl.Allows(state.GoverningAcl(parent), Permissions.Read, caller.Identities))
         {
-            return;
+            return 0;
         }
 
         bool ownsChild = false;
@@ -38,10 +39,11 @@ internal static class SiblingListing
             nameBytes += child.Value.Name.Length;
         }
 
-        if (!ownsChild || nameBytes > MaxNameBytes)
-            return;
+        if (!ownsChild || nameBytes > space)
+            return 0;
 
-        GetChildrenOperation.WriteNames(parent, long.MaxValue, ref writer);
+        long size = GetChildrenOperation.WriteNames(parent, long.MaxValue, ref writer);
         parent.ToWireStat().Write(ref writer);
+        return size + ZnodeStat.Size;
     }
 }

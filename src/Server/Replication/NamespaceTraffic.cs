@@ -51,7 +51,7 @@ internal sealed class NamespaceTraffic
     }
 
     /// <summary>Counts a listing in the response to a write as a read.</summary>
-    public void AddListing(ReadOnlySpan<char> path, int size) => Of(path)?.Reads.Add(path.Length + size);
+    public void AddListing(ReadOnlySpan<char> path, long size) => Of(path)?.Reads.Add(path.Length + size);
 
     /// <summary>Counts the creates, updates and deletes of an applied transaction.</summary>
     public void AddWrite(TransactionRecord record)

@@ -58,6 +58,42 @@ public sealed class QueueEntryTests
         Assert.Equal(Acl.ReadOnly, (await client.GetAclAsync(znode.Path)).Entries);
     }
 
+    [Theory]
+    [InlineData("/", true)]
+    [InlineData("/locks/a", false)]
+    public async Task A_chosen_ACL_allows_an_entry_if_the_parents_share_it(string from, bool isEntry)
+    {
+        Acl[] own = [Acl.Open[0] with { Permissions = Permissions.All & ~Permissions.Write }];
+        await using RequestLog log = await RequestLog.StartAsync();
+        await using CoordinationClient client = TestClient.From(
+            new() { ConnectionString = log.Proxy.ConnectionString }, new() { ChooseAccess = path => path.IsAtOrBelow(from) ? [.. own] : null });
+        await client.ConnectAsync();
+
+        await client.CreateAsync("/locks/a/q", default, Contender);
+
+        Assert.Equal(isEntry, !log.Requests.Contains(OpCode.CreateContainer));
+        Assert.Equal(isEntry ? own : Acl.Open, (await client.GetAclAsync("/locks")).Entries);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_follower_offers_entries_only_if_the_leaders_cleanup_has_no_rate_limit(bool isLimited)
+    {
+        await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new()
+        {
+            TimeProvider = new FakeTimeProvider(),
+            Configure = (id, options) => options.ContainersPerMinute = isLimited && id != 1 ? 10_000 : int.MaxValue,
+        });
+        if ((await ensemble.WaitForLeaderAsync()).Id == 1)
+            await ensemble.TransferLeadershipAsync(3);
+        await using CoordinationClient client = FrozenTime.CreateClient(ensemble[1].ConnectionString);
+
+        await client.SyncAsync("/");
+
+        Assert.Equal(!isLimited, await client.CallAsync(static (parts, _, _) => ValueTask.FromResult(parts.Operations.Loop.IsOfferedEntries), 0, default));
+    }
+
     [Fact]
     public async Task A_denied_parent_is_named_in_the_exception()
     {
@@ -107,6 +143,6 @@ public sealed class QueueEntryTests
 
         Assert.Equal("/locks/a/q0000000000", (await calls[0].Task).Body.Path);
         Assert.Equal("/locks/a/q0000000001", (await calls[1].Task).Body.Path);
-        Assert.All(calls, static call => Assert.True(call.LacksSiblings));
+        Assert.All(calls, static call => Assert.Equal(0, call.Entered?.Created));
     }
 }

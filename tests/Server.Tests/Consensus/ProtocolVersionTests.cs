@@ -18,7 +18,7 @@ public sealed class ProtocolVersionTests
 
         ScriptLink link = script.AcceptLearner(version, sid: 1, accepted: 0);
 
-        string? offer = isAccepted ? $"LeaderInfo 0x100000000 {Math.Min(version, LearnerInfo.LatestVersion):X8}" : null;
+        string? offer = isAccepted ? $"LeaderInfo 0x100000000 {Math.Min(version, LearnerInfo.QueueEntryVersion):X8}" : null;
         Assert.Equal(offer, link.TakeSent().LastOrDefault());
         Assert.Equal(isAccepted, !link.IsClosed);
         Assert.Equal(isAccepted, !AdvisesUpgrade(script, PeerTraceKind.LearnerRefused));

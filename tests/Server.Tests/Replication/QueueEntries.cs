@@ -6,8 +6,8 @@ namespace Coordination.Server.Tests.Replication;
 internal static class QueueEntries
 {
     /// <summary>A request that names every parent, of which all but the top-level one are temporary.</summary>
-    public static EntryRequest Request(string parent, bool lists = true, IReadOnlyList<Acl>?[]? acls = null) =>
-        new(new(parent + "/q", [], Acl.Open, CreateMode.EphemeralSequential), new(parent.Count('/'), parent.Count('/') - 1, acls, lists));
+    public static EntryRequest Request(string parent, bool lists = true, IReadOnlyList<Acl>? acl = null) =>
+        new(new(parent + "/q", [], acl ?? Acl.Open, CreateMode.EphemeralSequential), new(parent.Count('/'), parent.Count('/') - 1, lists));
 
     public static EntryResponse Enter(this TestClient client, string parent, bool lists = true) =>
         client.Call(OpCode.Create2, Request(parent, lists)).Read<EntryResponse>();
@@ -44,7 +44,7 @@ internal readonly record struct EntryRequest(CreateRequest Create, QueueEntry En
 internal readonly record struct EntryResponse(string Path, ZnodeStat Stat, int CreatedParents, GetChildren2Response? Queue) : IJuteRecord<EntryResponse>
 {
     public static EntryResponse Read(ref JuteReader reader) => new(
-        reader.ReadStringNotNull(), ZnodeStat.Read(ref reader), reader.ReadInt32(), reader.ReadBoolean() ? GetChildren2Response.Read(ref reader) : null);
+        reader.ReadStringNotNull(), ZnodeStat.Read(ref reader), reader.ReadInt32(), reader.Remaining > 0 ? GetChildren2Response.Read(ref reader) : null);
 
     public void Write(ref JuteWriter writer) => throw new NotSupportedException();
 }

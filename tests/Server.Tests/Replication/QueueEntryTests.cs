@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
+using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Tests.Replication.Ensemble;
 
 namespace Coordination.Server.Tests.Replication;
@@ -46,17 +47,17 @@ public sealed class QueueEntryTests
     }
 
     [Fact]
-    public void Parents_get_their_own_ACLs_and_these_apply_to_the_create_and_the_listing()
+    public void Parents_get_the_contenders_ACL_and_it_applies_to_the_create_and_the_listing()
     {
         Acl[] createOnly = [Acl.Open[0] with { Permissions = Permissions.Create | Permissions.Admin }];
 
-        EntryResponse unlisted = _client.Call(OpCode.Create2, QueueEntries.Request("/a/b", acls: [createOnly, null])).Read<EntryResponse>();
+        EntryResponse unlisted = _client.Call(OpCode.Create2, QueueEntries.Request("/a/b", acl: createOnly)).Read<EntryResponse>();
 
         Assert.Null(unlisted.Queue);
         Assert.Equal(createOnly, _client.Call(OpCode.GetAcl, new GetAclRequest("/a/b")).Read<GetAclResponse>().Acl);
-        Assert.Equal(Acl.Open, _client.Call(OpCode.GetAcl, new GetAclRequest("/a")).Read<GetAclResponse>().Acl);
-        Assert.Equal(ErrorCode.NoAuth, _client.Error(OpCode.Create2, QueueEntries.Request("/c/d", acls: [Acl.ReadOnly, null])));
-        Assert.Equal(ErrorCode.NoNode, _client.Error(OpCode.Create2, QueueEntries.Request("/c/d", acls: [null, Acl.ReadOnly])));
+        Assert.Equal(createOnly, _client.Call(OpCode.GetAcl, new GetAclRequest("/a")).Read<GetAclResponse>().Acl);
+        Assert.Equal(ErrorCode.NoAuth, _client.Error(OpCode.Create2, QueueEntries.Request("/c", acl: Acl.ReadOnly)));
+        Assert.Equal(ErrorCode.NoNode, _client.Error(OpCode.Create2, QueueEntries.Request("/c/d", acl: Acl.ReadOnly)));
         Assert.Equal(ErrorCode.NoNode, _client.Exists("/c").Error);
     }
 
@@ -66,11 +67,11 @@ public sealed class QueueEntryTests
     [InlineData("/a//q", 5, ErrorCode.NoNode)]
     [InlineData("/a\0/q", 5, ErrorCode.NoNode)]
     [InlineData("q", 5, ErrorCode.BadArguments)]
-    [InlineData("/a/q", QueueEntry.MaxParents + 1, ErrorCode.MarshallingError)]
-    [InlineData("/a/q", -1, ErrorCode.MarshallingError)]
+    [InlineData("/1/2/3/4/5/6/7/8/9/10/11/12/13/14/15/16/17/q", QueueEntry.MaxParents + 1, ErrorCode.NoNode)]
+    [InlineData("/a/q", -1, ErrorCode.NoNode)]
     public void An_entry_that_fails_creates_nothing(string path, int parents, ErrorCode error)
     {
-        EntryRequest request = new(new(path, [], Acl.Open, CreateMode.EphemeralSequential), new(parents, parents, null, true));
+        EntryRequest request = new(new(path, [], Acl.Open, CreateMode.EphemeralSequential), new(parents, parents, true));
 
         Assert.Equal(error, _client.Error(OpCode.Create2, request));
         Assert.Equal(["zookeeper"], _client.Children("/"));
@@ -95,7 +96,7 @@ public sealed class QueueEntryTests
     [Fact]
     public void A_long_queue_is_not_listed()
     {
-        for (int i = 1; i < SiblingListing.MaxQueue; i++)
+        for (int i = 1; i < QueueEntry.MaxListed; i++)
             _client.Enter("/a", lists: false);
 
         Assert.NotNull(_client.Enter("/a").Queue);
@@ -114,6 +115,73 @@ public sealed class QueueEntryTests
 
         Assert.InRange(_client.Link.Output.Length, 1 << 19, (1 << 20) + (100 * 1200));
     }
+
+    [Fact]
+    public void Output_that_waits_at_the_socket_counts_as_unread()
+    {
+        _client.Link.Unsent = 1 << 19;
+        Assert.NotNull(_client.Enter("/a").Queue);
+
+        _client.Link.Unsent = 1 << 20;
+        Assert.Null(_client.Enter("/a").Queue);
+    }
+
+    [Fact]
+    public void Namespace_traffic_is_that_of_separate_requests()
+    {
+        NamespaceTraffic traffic = _driver.Replica.Statistics.Namespaces = new();
+
+        _client.Enter("/one/a");
+        _client.Enter("/one/a", lists: false);
+        foreach (string path in (string[])["/two", "/two/a"])
+            _client.Call(OpCode.CreateContainer, new CreateRequest(path, [], Acl.Open, CreateMode.Container));
+        _client.CreateOrFail("/two/a/q", CreateMode.EphemeralSequential);
+        _client.Call(OpCode.GetChildren2, new GetChildren2Request("/two/a", false));
+        _client.CreateOrFail("/two/a/q", CreateMode.EphemeralSequential);
+
+        (NamespaceTraffic.Usage entries, NamespaceTraffic.Usage separate) = (traffic.Namespaces["one"], traffic.Namespaces["two"]);
+        Assert.Equal((4, separate.Writes.Total), (entries.Writes.Count, entries.Writes.Total));
+        Assert.Equal((1, separate.Reads.Total), (entries.Reads.Count, entries.Reads.Total));
+    }
+
+    [Fact]
+    public void A_slow_entry_is_reported_with_the_path_of_its_contender()
+    {
+        ReplicaDriver driver = new(new ReplicaOptions { SlowRequestMilliseconds = 100 });
+        TestClient client = driver.Connect();
+        client.Enter("/locks/fast");
+        driver.AutoPersist = false;
+
+        client.Send(OpCode.Create2, QueueEntries.Request("/locks/slow"));
+        driver.Advance(100);
+        driver.Persist();
+
+        SlowRequest slow = Assert.Single(driver.SlowRequests);
+        Assert.Equal((OpCode.Create2, "/locks/slow/q0000000000"), (slow.Operation, slow.Path));
+    }
+
+    [Fact]
+    public void Created_parents_inherit_the_ACL_above_them()
+    {
+        Acl[] acl = [new(Permissions.All, "digest", DigestIdentity.Create("orders", "pw")), Acl.Open[0] with { Permissions = Permissions.Create }];
+        ReplicaDriver driver = new(new ReplicaOptions { Access = new AccessRules { InheritsAcls = true } });
+        (TestClient owner, TestClient stranger) = (driver.Connect(), driver.Connect());
+        owner.AddDigest("orders:pw");
+        owner.Call(OpCode.Create2, new CreateRequest("/locks", [], acl, CreateMode.Persistent));
+        owner.Call(OpCode.Create2, new CreateRequest("/closed", [], [acl[0]], CreateMode.Persistent));
+
+        Assert.NotNull(owner.Enter("/locks/a/b").Queue);
+        Assert.Null(stranger.Enter("/locks/c/d").Queue);
+        Assert.Equal(ErrorCode.NoAuth, stranger.GetData("/locks/c").Error);
+
+        owner.Enter("/closed/a");
+        Assert.Equal(ErrorCode.NoAuth, stranger.Error(OpCode.Create2, QueueEntries.Request("/closed/a")));
+        Assert.Equal(ErrorCode.NoNode, stranger.Error(OpCode.Create2, QueueEntries.Request("/closed/a/b")));
+    }
+
+    [Fact]
+    public void The_default_outstanding_limit_admits_a_clients_window_of_entries() =>
+        Assert.Equal((5000, 5000), (new CoordinationServerOptions().MaxOutstandingRequests, new TrafficLimits().MaxOutstanding));
 
     [Fact]
     public void A_read_after_many_small_writes_is_not_expected_to_return_all_of_them()

@@ -591,7 +591,7 @@ internal sealed class SimulatedClient
         string parent = Path();
         int levels = parent.Count('/') - (_random.NextBool(100) ? 1 : 0);
         Request request = NewRequest(OpCode.Create2, parent + "/q", Value(), CreateMode.EphemeralSequential);
-        request.Entry = new(levels, levels - _random.Below(2), Acls: null, Lists: _random.NextBool(800));
+        request.Entry = new(levels, levels - _random.Below(2), Lists: _random.NextBool(800));
         return request;
     }
 
@@ -1004,7 +1004,7 @@ internal sealed class SimulatedClient
         _entered = request.Outcome.Path;
         Same(request, reader.ReadInt32(), (request.PartOutcomes?.Length ?? 1) - 1);
         ModelNode parent = _cluster.Model.Tree.History(ModelTree.ParentOf(request.Path)).At(request.Zxid);
-        bool isListed = reader.ReadBoolean();
+        bool isListed = reader.Remaining > 0;
 
         // A server that is short of memory may omit any listing.
         if (isListed || _cluster.Plan.Memory is null)

@@ -32,10 +32,9 @@ internal sealed class RequestPipeline(
     private readonly OperationSupport _support = new();
     private Queue<PendingRequest> _queued = new();
     private StatRequest? _firstRead;
-    private volatile bool _isOfferedEntries;
 
     /// <summary>Whether the server of the latest connection offers <see cref="QueueEntry"/>. Any thread may read it.</summary>
-    public bool IsOfferedEntries => _isOfferedEntries;
+    public bool IsOfferedEntries { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     public WatchRegistry Watches { get; } = new();
 
@@ -75,8 +74,8 @@ internal sealed class RequestPipeline(
 
             try
             {
-                if (!_isOfferedEntries && request is QueueEntryCall entry)
-                    WriteParents(connection, entry, now);
+                foreach (PendingRequest create in !IsOfferedEntries && request is QueueEntryCall entry ? entry.ParentCreates() : [])
+                    Write(connection, create, now);
                 if (verdict == ResendVerdict.NotApplied)
                     Write(connection, request, now);
                 else
@@ -105,7 +104,7 @@ internal sealed class RequestPipeline(
     public ConnectResponse ReadHandshake(ref JuteReader reader)
     {
         ConnectResponse response = ConnectResponse.Read(ref reader);
-        _isOfferedEntries = reader.Remaining > 0 && reader.ReadBoolean();
+        IsOfferedEntries = reader.Remaining > 0 && reader.ReadBoolean();
         return response;
     }
 
@@ -114,7 +113,7 @@ internal sealed class RequestPipeline(
         if (QueueEntry.ReadNotice(frame) is not { } isOffered)
             return false;
 
-        _isOfferedEntries = isOffered;
+        IsOfferedEntries = isOffered;
         return true;
     }
 
@@ -276,12 +275,6 @@ internal sealed class RequestPipeline(
         foreach (PendingRequest request in _pending.Break().Concat(_queued))
             completions.Fail(request, failure, authenticationFailure ?? "");
         _queued.Clear();
-    }
-
-    private void WriteParents(ServerConnection connection, QueueEntryCall entry, TimeSpan now)
-    {
-        foreach (PendingRequest create in entry.FallBack())
-            Write(connection, create, now);
     }
 
     private bool MayResend(PendingRequest request) =>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
@@ -23,7 +22,10 @@ internal sealed class EntryWindow
     private const int NameBytes = 64;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<ZnodePath, int> _calls = [];
+    private readonly SemaphoreSlim _freed = new(0);
+
+    /// <summary>The calls in flight by the hash of their path. Locks that collide share a limit.</summary>
+    private readonly int[] _calls = new int[256];
 
     /// <summary>Held by the first waiting caller until its request is queued, so that the thread pool cannot reorder the callers.</summary>
     private readonly SemaphoreSlim _first = new(1);
@@ -32,7 +34,6 @@ internal sealed class EntryWindow
     private long _connectedAt;
 
     private int _usedBytes;
-    private TaskCompletionSource? _freed;
 
     public static int BytesOf(ZnodePath path) => Encoding.UTF8.GetByteCount(path.Value) + NameBytes;
 
@@ -40,7 +41,7 @@ internal sealed class EntryWindow
     /// <exception cref="ConnectionUnavailableException">The client was disconnected for the operation timeout.</exception>
     public async ValueTask<Slot?> TakeAsync(RecipeContext context, ZnodePath path, CancellationToken elapsed, CancellationToken cancellationToken)
     {
-        if (_first.CurrentCount == 1 && TryTake(path, out _))
+        if (_first.CurrentCount == 1 && TryTake(path))
             return new() { Window = this, Path = path };
 
         long began = context.Time.GetTimestamp();
@@ -50,8 +51,8 @@ internal sealed class EntryWindow
         {
             await _first.WaitAsync(either.Token);
             slot.First = _first;
-            while (!TryTake(path, out Task? freed))
-                await freed.WaitAsync(either.Token);
+            while (!TryTake(path))
+                await _freed.WaitAsync(either.Token);
             (slot.Window, slot.Path) = (this, path);
             if (context.Client.ConnectionProblem is not null)
                 await WaitForServerAsync(context, path, Math.Max(began, _connectedAt), either.Token);
@@ -84,21 +85,16 @@ internal sealed class EntryWindow
         }
     }
 
-    /// <summary>Takes room for a call, or gives a task that completes when some is freed. One call always fits.</summary>
-    private bool TryTake(ZnodePath path, [NotNullWhen(false)] out Task? freed)
+    /// <summary>Takes room for a call. One call always fits.</summary>
+    private bool TryTake(ZnodePath path)
     {
-        int bytes = BytesOf(path);
         lock (_gate)
         {
-            if (_usedBytes > 0 && (_usedBytes + bytes > MaxBytes || _calls.GetValueOrDefault(path) == MaxPerLock))
-            {
-                freed = (_freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            if (_usedBytes > 0 && (_usedBytes + BytesOf(path) > MaxBytes || CallsOf(path) == MaxPerLock))
                 return false;
-            }
 
-            _usedBytes += bytes;
-            CollectionsMarshal.GetValueRefOrAddDefault(_calls, path, out _)++;
-            freed = null;
+            _usedBytes += BytesOf(path);
+            CallsOf(path)++;
             return true;
         }
     }
@@ -108,12 +104,13 @@ internal sealed class EntryWindow
         lock (_gate)
         {
             _usedBytes -= BytesOf(path);
-            if (_calls.Remove(path, out int calls) && calls > 1)
-                _calls.Add(path, calls - 1);
-            _freed?.SetResult();
-            _freed = null;
+            CallsOf(path)--;
+            if (_freed.CurrentCount == 0)
+                _freed.Release();
         }
     }
+
+    private ref int CallsOf(ZnodePath path) => ref _calls[path.GetHashCode() & (_calls.Length - 1)];
 
     /// <summary>What one caller has taken. Dispose it once, when the caller's create has ended.</summary>
     internal sealed class Slot : IDisposable

@@ -376,11 +376,8 @@ internal abstract class LearnerRole : Role
         RestartDeadline();
         if (Peer.IsDiskFull)
             ReportDisk();
-        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, LeaderIsCoordination)
-        {
-            Master = _master,
-            SharedVersion = Math.Min(_leaderVersion, Peer.Options.ProtocolVersion),
-        });
+        int shared = Math.Min(_leaderVersion, Peer.Options.ProtocolVersion);
+        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, LeaderIsCoordination) { Master = _master, SharedVersion = shared });
         Follow(_receiver.DesignatedLeader ?? _leader, "the configuration changed during synchronization");
     }
 

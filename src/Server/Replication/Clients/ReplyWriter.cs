@@ -98,7 +98,8 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         if (error == ErrorCode.Ok && proposal.Operation is QueueEntryOperation entry)
         {
             record = QueueEntryOperation.ChildOf(record);
-            AppendQueue(link, entry.Lists ? SlowRequest.PathOf(record) : null, ref writer);
+            if (entry.Lists)
+                AppendQueue(link, ((CreateTransaction)record).Path, ref writer);
         }
 
         int size = EndFrame(link.Output, ref writer, mark);
@@ -196,18 +197,11 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         return output.Length - mark - sizeof(int);
     }
 
-    private void AppendQueue(ClientLink link, string? child, ref JuteWriter writer)
+    private void AppendQueue(ClientLink link, string child, ref JuteWriter writer)
     {
-        if (child is null)
-        {
-            writer.WriteBoolean(false);
-            return;
-        }
-
-        ReadOnlySpan<char> parent = child.AsSpan(0, child.LastIndexOf('/'));
-        long space = Math.Min(MaxOutputWithListing - link.Output.Length, context.ResponseMemory.MaxReplyBytes(link));
-        if (SiblingListing.WriteQueue(parent, applied.State, link, space, ref writer) is > 0 and int size)
-            _statistics.Namespaces?.AddListing(parent, size);
+        long space = Math.Min(MaxOutputWithListing - link.Output.Length - link.Unsent, context.ResponseMemory.MaxReplyBytes(link));
+        if (SiblingListing.TryWrite(child, applied.State, link, ref writer, QueueEntry.MaxListed, space) is > 0 and long size)
+            _statistics.Namespaces?.AddListing(child.AsSpan(0, child.LastIndexOf('/')), size);
     }
 
     private void Answered(ClientLink link, OpCode operation, int xid, long zxid, long receivedAt, int size, bool isUpdate = false)
