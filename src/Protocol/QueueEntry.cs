@@ -18,11 +18,12 @@ internal readonly record struct QueueEntry(int Parents, int Temporary, bool List
     /// <summary>"entr" in ASCII. It follows <see cref="StopNotice.OptIn"/>, and asks the server to say whether it offers the extension.</summary>
     public const int OptIn = 0x656E7472;
 
+    /// <summary>The xid of a <see cref="Notice"/>, and of the creates that a member sends to a leader without the extension.</summary>
+    public const int Xid = -66;
+
     // The record ends with one of these, so a follower recognizes it without decoding the request. A plain create ends with its mode.
     private const int EndWithListing = 0x656E744C;
     private const int EndWithoutListing = 0x656E744E;
-
-    private const int NoticeXid = -66;
 
     /// <summary>Returns <see cref="Lists"/>, or null if the request does not end with this record.</summary>
     public static bool? Peek(ReadOnlySpan<byte> request) => BinaryPrimitives.ReadInt32BigEndian(request[^sizeof(int)..]) switch
@@ -33,10 +34,10 @@ internal readonly record struct QueueEntry(int Parents, int Temporary, bool List
     };
 
     /// <summary>Tells a connected client that the offer has changed, because its server has another leader.</summary>
-    public static ReplyHeader Notice(bool isOffered) => new(NoticeXid, -1, isOffered ? ErrorCode.Ok : ErrorCode.Unimplemented);
+    public static ReplyHeader Notice(bool isOffered) => new(Xid, -1, isOffered ? ErrorCode.Ok : ErrorCode.Unimplemented);
 
     /// <summary>Returns whether a <see cref="Notice"/> offers the extension, or null for any other frame.</summary>
-    public static bool? ReadNotice(ReadOnlySpan<byte> frame) => frame.Length == ReplyHeader.Size && BinaryPrimitives.ReadInt32BigEndian(frame) == NoticeXid
+    public static bool? ReadNotice(ReadOnlySpan<byte> frame) => frame.Length == ReplyHeader.Size && BinaryPrimitives.ReadInt32BigEndian(frame) == Xid
         ? BinaryPrimitives.ReadInt32BigEndian(frame[^sizeof(int)..]) == (int)ErrorCode.Ok
         : null;
 

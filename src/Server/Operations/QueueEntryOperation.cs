@@ -20,6 +20,24 @@ internal sealed class QueueEntryOperation(bool lists) : CreateOperation(OpCode.C
     /// <summary>Returns the create of the ephemeral znode, given the whole transaction.</summary>
     public static TransactionRecord ChildOf(TransactionRecord record) => record is MultiTransaction multi ? multi.Records[^1] : record;
 
+    /// <summary>Returns a create for each parent that a request names, from the top. The SDK sends no entry that is too long for this.</summary>
+    public static Stack<CreateRequest> ParentsOf(JuteReader request)
+    {
+        Stack<CreateRequest> parents = new();
+        try
+        {
+            (CreateRequest at, QueueEntry entry) = (request.Read<CreateRequest>(), request.Read<QueueEntry>());
+            while (parents.Count < Math.Min(entry.Parents, QueueEntry.MaxParents) && at.Path.LastIndexOf('/') is > 0 and < 4096 and int end)
+                parents.Push(at = new(at.Path[..end], [], at.Acl, CreateMode.Container));
+        }
+        catch (JuteFormatException)
+        {
+            // The leader rejects the entry itself.
+        }
+
+        return parents;
+    }
+
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller)
     {

@@ -37,6 +37,24 @@ public sealed class IdleParentTests
         Assert.Empty(_client.Children("/locks"));
     }
 
+    [Theory]
+    [InlineData(1000, true)]
+    [InlineData(1100, false)]
+    public void A_crowd_of_idle_parents_shortens_only_the_wait_of_those_that_were_used_once(int crowd, bool stays)
+    {
+        for (int i = 0; i < crowd; i++)
+            _client.EnterAndLeave($"/locks/{i}");
+        _client.EnterAndLeave("/locks/once");
+        string held = _client.Enter("/locks/twice").Path;
+        _client.EnterAndLeave("/locks/twice");
+        _client.Delete(held);
+
+        _driver.Advance(Wait / 10);
+
+        Assert.Equal(stays, _client.Exists("/locks/once").Error == ErrorCode.Ok);
+        Assert.Equal(ErrorCode.Ok, _client.Exists("/locks/twice").Error);
+    }
+
     [Fact]
     public void A_parent_that_was_used_again_stays_for_ten_seconds_after_its_last_use()
     {

@@ -223,15 +223,35 @@ public sealed class QueueEntryTests
     }
 
     [Fact]
-    public void Under_an_Apache_leader_a_follower_offers_nothing_and_an_entry_is_a_plain_create()
+    public void Under_a_leader_without_the_extension_a_late_entry_keeps_its_place_in_the_queue()
     {
         var ensemble = new ScriptedEnsemble(protocolVersion: LearnerInfo.ApacheVersion);
         TestClient client = ensemble.Followers[0].Accept();
         Assert.False(client.OptIn());
 
-        Assert.Equal(ErrorCode.NoNode, client.Error(OpCode.Create2, QueueEntries.Request("/a")));
-        client.CreateOrFail("/a");
-        Assert.Equal(["q0000000000"], client.Enter("/a").Queue!.Value.Children);
+        client.Send(OpCode.Create2, QueueEntries.Request("/a/b"));
+        client.Send(OpCode.CreateContainer, new CreateRequest("/a/b", [], Acl.Open, CreateMode.Container));
+        client.Send(OpCode.Create2, new CreateRequest("/a/b/later", [], Acl.Open, CreateMode.EphemeralSequential));
+
+        Assert.Equal("/a/b/q0000000000", client.Next().Read<EntryResponse>().Path);
+        Assert.Equal(ErrorCode.NodeExists, client.Next().Error);
+        Assert.Equal("/a/b/later0000000001", client.Next().Read<Create2Response>().Path);
+        Assert.Equal(3, client.Enter("/a/b").Queue!.Value.Children!.Count);
+    }
+
+    [Fact]
+    public void Under_a_leader_without_the_extension_a_bad_entry_fails_alone()
+    {
+        var ensemble = new ScriptedEnsemble(protocolVersion: LearnerInfo.ApacheVersion);
+        TestClient client = ensemble.Followers[0].Accept();
+        Assert.False(client.OptIn());
+        EntryRequest entry = QueueEntries.Request("/chroot/a");
+
+        Assert.Equal(ErrorCode.MarshallingError, client.Error(OpCode.Create2, new QueueEntry(1000, 1, Lists: true)));
+        Assert.Equal(ErrorCode.NoNode, client.Error(OpCode.Create2, entry with { Entry = entry.Entry with { Parents = 1 } }));
+        Assert.Equal(ErrorCode.NoNode, client.Error(OpCode.Create2, QueueEntries.Request("/" + new string('a', 5000))));
+        Assert.Equal(["zookeeper"], client.Children("/"));
+        Assert.Equal("/b", client.CreateOrFail("/b"));
     }
 
     internal static void SetQuota(TestClient client, string path, int count)

@@ -33,7 +33,7 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
     /// <summary>Whether containers outside the allowance are tracked too.</summary>
     public bool IsEnabled { get; set; }
 
-    public long NextBatchAt => _checks.TryPeek(out _, out long first) ? first + BatchWait : long.MaxValue;
+    public long NextBatchAt => _checks.TryPeek(out _, out long first) ? first + Shortened(BatchWait) : long.MaxValue;
 
     /// <summary>Tracks a container, unless the tracked paths already take an eighth of the memory that the tree may use.</summary>
     /// <param name="isInAllowance">If so, it is due even without a first child, or the parents of rejected znodes would use up the allowance.</param>
@@ -53,7 +53,7 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
         if (isContainer)
             Schedule(znode.Path, 0);
         if (parent.ChildCount == 0)
-            Schedule(parent.Path, isContainer ? 0 : parent.Stat.Cversion > 1 ? ReusedWait : Wait);
+            Schedule(parent.Path, isContainer ? 0 : parent.Stat.Cversion > 1 ? ReusedWait : Shortened(Wait));
     }
 
     /// <summary>
@@ -105,6 +105,9 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
         stat is { EphemeralOwner: ZnodeOwner.Container, Cversion: > 0, Version: 0, Aversion: 0 } && data.Length == 0;
 
     private static long SizeOf(string path) => 100 + (2L * path.Length);
+
+    // With thousands of new lock names each second, a second's worth of idle parents would not fit into the CPU's caches.
+    private int Shortened(int wait) => _checks.Count > 1024 ? wait / 20 : wait;
 
     private bool MakeDue(string path)
     {

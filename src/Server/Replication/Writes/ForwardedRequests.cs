@@ -7,7 +7,7 @@ namespace Coordination.Server.Replication;
 /// <summary>A write from one of this server's own clients.</summary>
 /// <param name="Session">The session id. For a createSession, it is the new session's id.</param>
 /// <param name="Operation">The requested operation, which determines the form of the response.</param>
-/// <param name="Link">The connection that waits for the response; null for the upgrade of a local session.</param>
+/// <param name="Link">The connection that waits for the response; null for the upgrade of a local session, and for the parents of a queue entry.</param>
 /// <param name="ReceivedAt">When the request arrived, in monotonic milliseconds.</param>
 /// <param name="Rejection">A more precise error to return to the client if the leader rejects the write.</param>
 internal readonly record struct ClientWrite(

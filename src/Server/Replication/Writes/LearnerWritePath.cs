@@ -21,6 +21,8 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     public void Forward(in ClientWrite write, ReadOnlySpan<byte> record)
     {
         Debug.Assert(context.InFlight.Proposals.Count == 0, "A role either proposes or forwards.");
+        if (write.Operation is QueueEntryOperation && !serving.OffersEntries)
+            ForwardParents(write, record);
         if (write.Operation is CloseSessionOperation)
         {
             write.Link!.Session!.IsClosing = true;
@@ -77,6 +79,20 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     {
         if (context.Ensemble.ObserverMaster is not null)
             context.InFlight.MovedWithin[session] = sid;
+    }
+
+    /// <summary>Creates an entry's parents under a leader that ignores its record, so that no later caller passes it. They get no response.</summary>
+    private void ForwardParents(in ClientWrite write, ReadOnlySpan<byte> record)
+    {
+        foreach (CreateRequest parent in QueueEntryOperation.ParentsOf(context.ReaderOf(record)))
+        {
+            using FrameBuffer body = new();
+            var writer = new JuteWriter(body);
+            parent.Write(ref writer);
+            writer.Flush();
+            Forwarded.Add(new(write.Session, QueueEntry.Xid, OperationTable.ForTransaction(OpCode.CreateContainer), Link: null, context.Now), body.WrittenSpan);
+            Send(new ForwardedRequestHeader(write.Session, QueueEntry.Xid, OpCode.CreateContainer), body.WrittenSpan, write.Link);
+        }
     }
 
     /// <summary>

@@ -72,7 +72,7 @@ internal sealed class TransactionApplier(
     /// </summary>
     private void DetectMove(in Transaction transaction)
     {
-        if (transaction is { Record: ErrorTransaction, Header.Cxid: not SessionOwners.MoveXid })
+        if (transaction is { Record: ErrorTransaction, Header.Cxid: not SessionOwners.MoveXid } or { Header.Cxid: QueueEntry.Xid })
             return;
         if (connections.TryGet(transaction.Header.SessionId, out ClientLink? link)
             && link is { Stage: LinkStage.Serving, Session.IsLocal: false })

@@ -103,10 +103,10 @@ internal sealed class UnfinishedRequests(
         }
     }
 
-    /// <summary>Whether to resend a parked write. A write without a connection is the upgrade of a local session.</summary>
+    /// <summary>Whether to resend a parked write. Of those without a connection, only the upgrade of a local session is.</summary>
     private bool IsStillWanted(in ClientWrite write) => write.Link is { } link
         ? link.Stage != LinkStage.Closed
-        : sessions.Local.TryGet(write.Session, out Session? session) && session.IsUpgrading;
+        : write.Operation is CreateSessionOperation && sessions.Local.TryGet(write.Session, out Session? session) && session.IsUpgrading;
 
     private ParkedRequests Remainder() => _parked ??= new ParkedRequests { IsRemainder = true };
 }
