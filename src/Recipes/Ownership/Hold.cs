@@ -37,7 +37,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private ITimer? _watchLater;
     private bool _isWatching;
     private Task? _release;
-    private Task<bool>? _deleting;
+    private Task<bool>? _left;
     private int _state;
 
     private Hold(
@@ -93,7 +93,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public bool IsReleased => Volatile.Read(ref _state) == Released;
 
     /// <summary>Whether the release found the znode already deleted, which means that ownership had been lost unnoticed.</summary>
-    public bool WasFoundDeleted => _deleting is { IsCompletedSuccessfully: true, Result: false };
+    public bool WasFoundDeleted => _left is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Completes when the hold has ended: true if it was lost, false if it was released.</summary>
     public Task<bool> Ended => LazyInitializer.EnsureInitialized(ref _ended, static () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
@@ -114,7 +114,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
         var hold = new Hold(context, queue, contender, session, recipe, sessionHold);
         contender.Ticket?.Add(hold);
-        if (recipe != RecipeNames.SemaphoreEntryLock && LostHandleScope.IsActive)
+        if (recipe != RecipeNames.SemaphoreEntryLock)
             hold.Loss.InRequest = LostHandleScope.Acquired(queue.Path, hold.HandleLostToken);
         hold.Start(policy);
         context.Logger.HoldAcquired(contender.Path, contender.Czxid);
@@ -160,7 +160,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Task release = ReleaseAsync();
-        if (Loss.IsCanceled || !IsReleased)
+        if (HandleLostToken.IsCancellationRequested || !IsReleased)
             LostHandleScope.RecordLoss(Loss.InRequest);
         return new(release);
     }
@@ -208,13 +208,12 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         using IDisposable? quiet = _isBackground || !held ? CoordinationDiagnostics.SuppressRootSpans() : null;
         StopWatching();
         Contender.Ticket?.Remove(this);
-        Task deleting = _deleting = _queue.BeginLeave(Contender);
+        Task left = _left = _queue.LeaveAsync(Contender);
         try
         {
             // Wait for the delete only if the lock was still held, and stop if the session is lost. The delete continues in the background.
-            Task wait = held ? deleting.WaitAsync(_session.Lost) : Task.CompletedTask;
-            await _context.Cleanups.UntilShutdown(wait);
-            await _context.Cleanups.FinishAsync(_queue.EndLeaveAsync(Contender, deleting), wait);
+            if (held)
+                await _context.Cleanups.WaitAsync(left, _session.Lost);
         }
         finally
         {

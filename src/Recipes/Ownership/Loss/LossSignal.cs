@@ -10,38 +10,33 @@ namespace Coordination.Recipes;
 /// source directly, because a token callback would wait for the application's callbacks on that token.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The token outlives the release.")]
-internal sealed class LossSignal(SessionInfo session, ILogger logger)
+internal sealed class LossSignal
 {
     private readonly Lock _gate = new();
-    private volatile CancellationTokenSource? _source;
-    private IDisposable? _withSession;
+    private readonly CancellationTokenSource _source = new();
+    private readonly SessionInfo _session;
+    private readonly IDisposable _withSession;
     private LinkedList<(CancellationTokenSource Source, IDisposable WithSession)>? _links;
     private bool _isDetached;
 
-    /// <summary>Canceled by <see cref="Cancel"/>, or when the session is lost unless <see cref="Detach"/> was called first.</summary>
-    public CancellationToken Token => Source.Token;
-
-    /// <summary>Whether <see cref="Token"/> is canceled.</summary>
-    public bool IsCanceled
+    public LossSignal(SessionInfo session, ILogger logger)
     {
-        get
-        {
-            lock (_gate)
-                return _source?.IsCancellationRequested ?? (!_isDetached && session.Lost.IsCancellationRequested);
-        }
+        Logger = logger;
+        _session = session;
+        _withSession = session.CancelWhenLost(_source);
     }
 
+    /// <summary>Canceled by <see cref="Cancel"/>, or when the session is lost unless <see cref="Detach"/> was called first.</summary>
+    public CancellationToken Token => _source.Token;
+
     /// <summary>Receives the exceptions of the tokens' callbacks.</summary>
-    public ILogger Logger => logger;
+    public ILogger Logger { get; }
 
     /// <summary>Whether <see cref="HoldTimeLimit"/> canceled the token, which does not end ownership.</summary>
     public bool IsOverdue { get; set; }
 
     /// <summary>The handle's record in the HTTP request that acquired it, if any.</summary>
     public LostHandleScope.Entry? InRequest { get; set; }
-
-    // Many holders never read the token.
-    private CancellationTokenSource Source => _source ?? CreateSource();
 
     /// <summary>
     /// Arranges for a source to be canceled when <see cref="Token"/> is. Dispose the result before you dispose the source.
@@ -50,14 +45,14 @@ internal sealed class LossSignal(SessionInfo session, ILogger logger)
     {
         lock (_gate)
         {
-            if (Source.IsCancellationRequested)
+            if (_source.IsCancellationRequested)
             {
                 CancelSource(source);
                 return Disposable.Empty;
             }
 
             _links ??= new();
-            return Disposable.Create(_links.AddLast((source, _isDetached ? Disposable.Empty : session.CancelWhenLost(source))), Unlink);
+            return Disposable.Create(_links.AddLast((source, _isDetached ? Disposable.Empty : _session.CancelWhenLost(source))), Unlink);
         }
     }
 
@@ -66,7 +61,7 @@ internal sealed class LossSignal(SessionInfo session, ILogger logger)
     {
         lock (_gate)
         {
-            CancelSource(Source);
+            CancelSource(_source);
             foreach ((CancellationTokenSource source, _) in _links ?? [])
                 CancelSource(source);
         }
@@ -78,29 +73,12 @@ internal sealed class LossSignal(SessionInfo session, ILogger logger)
         InRequest?.Released();
         lock (_gate)
         {
-            // A token that is first read after the release must still show an earlier loss.
-            if (_source is null && IsCanceled)
-                CreateSource();
             _isDetached = true;
-            _withSession?.Dispose();
+            _withSession.Dispose();
             if (_links is null)
                 return;
             foreach ((_, IDisposable withSession) in _links)
                 withSession.Dispose();
-        }
-    }
-
-    private CancellationTokenSource CreateSource()
-    {
-        lock (_gate)
-        {
-            if (_source is { } existing)
-                return existing;
-
-            // Link the source before other threads can see it, so that it is already canceled if the session is lost.
-            CancellationTokenSource source = new();
-            _withSession = _isDetached ? null : session.CancelWhenLost(source);
-            return _source = source;
         }
     }
 

@@ -20,9 +20,6 @@ internal sealed class LostHandleScope(Func<object, bool> isStreaming, object req
     private volatile bool _hasDisposedLoss;
     private bool _wasCutShort;
 
-    /// <summary>Whether the calling code belongs to a request.</summary>
-    public static bool IsActive => Current.Value is not null;
-
     public static bool HasLoss => Current.Value is { } scope && (scope._hasDisposedLoss || scope.HasOpenLoss);
 
     /// <summary>
