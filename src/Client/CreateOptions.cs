@@ -63,7 +63,7 @@ public sealed record CreateOptions
     /// </summary>
     /// <remarks>
     /// The missing parents are created as containers in the same round trip as the znode. Those under this path are deleted when they have
-    /// been empty for about a second, or up to ten seconds if they were used again. This path itself, and a parent whose data or ACL was
+    /// been empty for up to about a second, or ten seconds if they were used again. This path itself, and a parent whose data or ACL was
     /// changed, stay as ordinary containers.
     /// </remarks>
     public ZnodePath? TemporaryParentsUnder { get; init; }

@@ -39,6 +39,7 @@ public sealed class LockLeaderChangeTests
             _requests.Clear();
             await (await probe.CreateLock($"/locks/{Guid.NewGuid():N}").AcquireAsync()).DisposeAsync();
             Assert.Equal(kind == other, _requests.Contains(OpCode.CreateContainer));
+            await AssertLateEntryKeepsItsPlaceAsync(ensemble.Members[0]);
         }
 
         await enough.CancelAsync();
@@ -63,6 +64,26 @@ public sealed class LockLeaderChangeTests
 
     private static CoordinationClient Connect(string server) =>
         CoordinationClient.Create(server, static options => (options.SessionTimeout, options.OperationTimeout) = (Hang.Limit, Hang.Limit));
+
+    /// <summary>Sends an entry whatever the member offers, like a client that has not yet heard of the new leader.</summary>
+    private static async Task AssertLateEntryKeepsItsPlaceAsync(MemberProcess member)
+    {
+        string parent = $"/locks/{Guid.NewGuid():N}/a";
+        using RawClient client = await RawClient.ConnectAsync(member.Endpoint);
+        CreateRequest contender = new(parent + "/q", [], Acl.Open, CreateMode.EphemeralSequential);
+
+        await client.SendAsync(OpCode.Create2, new Entry(contender));
+        await client.SendAsync(OpCode.Create2, contender);
+
+        foreach (string sequence in (string[])["0000000000", "0000000001"])
+        {
+            RawReply reply = (await client.ReadReplyAsync())!;
+            Assert.Equal(ErrorCode.Ok, reply.Header.Error);
+            Assert.Equal(contender.Path + sequence, new JuteReader(reply.Body).ReadString());
+        }
+
+        Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.CloseSession, default(EmptyRecord))).Header.Error);
+    }
 
     /// <summary>Stops leaders until one of the wanted kind leads. An election prefers the highest id, whereas a transfer may not.</summary>
     private static async Task ElectAsync(ProcessEnsemble ensemble, MemberKind kind)
@@ -95,5 +116,16 @@ public sealed class LockLeaderChangeTests
         if (frame is { Direction: FrameDirection.ToServer, Number: > 1 })
             _requests.Enqueue(RawClient.ReadRecord<RequestHeader>(frame.Body.Span).Type);
         return FrameVerdict.Forward;
+    }
+
+    private readonly record struct Entry(CreateRequest Create) : IJuteRecord<Entry>
+    {
+        public static Entry Read(ref JuteReader reader) => throw new NotSupportedException();
+
+        public void Write(ref JuteWriter writer)
+        {
+            Create.Write(ref writer);
+            new Protocol.QueueEntry(Parents: 2, Temporary: 2, Lists: false).Write(ref writer);
+        }
     }
 }
