@@ -127,5 +127,19 @@ public sealed class BacklogTests : IAsyncDisposable
         Assert.NotNull(await calls[^1].WaitAsync(Hang.Limit));
     }
 
+    [Fact]
+    public async Task Several_busy_locks_share_the_limit_of_one()
+    {
+        RecipeContext context = RecipeContext.Of(_fixture.NewClient());
+        var window = new EntryWindow();
+
+        Task<EntryWindow.Slot?>[] calls =
+            [.. Enumerable.Range(0, 3000).Select(i => window.TakeAsync(context, $"/{"abcdef"[i % 6]}", default, default).AsTask())];
+
+        Assert.InRange(calls.Count(static call => call.IsCompleted), EntryWindow.MaxPerLock, 700);
+        foreach (Task<EntryWindow.Slot?> call in calls)
+            (await call.WaitAsync(Hang.Limit))!.Dispose();
+    }
+
     private static ZnodePath PathOf(int number) => "/locks/" + $"{number}".PadLeft(440, 'n');
 }

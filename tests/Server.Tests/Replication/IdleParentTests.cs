@@ -37,24 +37,6 @@ public sealed class IdleParentTests
         Assert.Empty(_client.Children("/locks"));
     }
 
-    [Theory]
-    [InlineData(1000, true)]
-    [InlineData(1100, false)]
-    public void A_crowd_of_idle_parents_shortens_only_the_wait_of_those_that_were_used_once(int crowd, bool stays)
-    {
-        for (int i = 0; i < crowd; i++)
-            _client.EnterAndLeave($"/locks/{i}");
-        _client.EnterAndLeave("/locks/once");
-        string held = _client.Enter("/locks/twice").Path;
-        _client.EnterAndLeave("/locks/twice");
-        _client.Delete(held);
-
-        _driver.Advance(Wait / 10);
-
-        Assert.Equal(stays, _client.Exists("/locks/once").Error == ErrorCode.Ok);
-        Assert.Equal(ErrorCode.Ok, _client.Exists("/locks/twice").Error);
-    }
-
     [Fact]
     public void A_parent_that_was_used_again_stays_for_ten_seconds_after_its_last_use()
     {
@@ -177,6 +159,23 @@ public sealed class IdleParentTests
         Assert.Equal(ErrorCode.Ok, _client.Next().Error);
         Assert.Equal(ErrorCode.QuotaExceeded, _client.Error(OpCode.Create2, QueueEntries.Request("/locks/b")));
         Assert.Equal(ErrorCode.NoNode, _client.Error(OpCode.Create2, QueueEntries.Request("/locks/c")));
+    }
+
+    [Fact]
+    public void The_largest_searched_quota_is_searched_although_concurrent_creates_have_exceeded_it()
+    {
+        QueueEntryTests.SetQuota(_client, "/locks", 10_000);
+        for (int i = 0; i < 10; i++)
+            _client.Multi([.. Enumerable.Range(0, 999).Select(j => new MultiOperation(OpCode.Create, $"/locks/{i}-{j}", [], Acl.Open))]);
+        _driver.AutoPersist = false;
+        for (int i = 0; i < 20; i++)
+            _client.Send(OpCode.Create2, QueueEntries.Request($"/locks/{i}", lists: false));
+        _driver.AutoPersist = true;
+        _driver.Persist();
+        string[] held = [.. Enumerable.Range(0, 20).Select(_ => _client.Next().Read<EntryResponse>().Path)];
+        Array.ForEach(held, path => _client.Delete(path));
+
+        Assert.Equal(ErrorCode.Ok, _client.Error(OpCode.Create2, QueueEntries.Request("/locks/next")));
     }
 
     [Fact]

@@ -15,8 +15,9 @@ internal sealed class EntryWindow
     /// <summary>The most bytes of contenders' paths in flight. That is about 3,000 locks, and an eighth of what a server allows a session.</summary>
     public const int MaxBytes = 256 << 10;
 
-    /// <summary>The most creates in flight for one lock. After a lost connection, each of them lists that lock's whole queue.</summary>
+    /// <summary>The most creates in flight for one lock, or for several busy ones. After a lost connection, each lists its lock's whole queue.</summary>
     public const int MaxPerLock = 512;
+    private const int BusyFrom = 32;
 
     /// <summary>The allowance for a contender's name.</summary>
     private const int NameBytes = 64;
@@ -34,6 +35,7 @@ internal sealed class EntryWindow
     private long _connectedAt;
 
     private int _usedBytes;
+    private int _busyCalls;
 
     public static int BytesOf(ZnodePath path) => Encoding.UTF8.GetByteCount(path.Value) + NameBytes;
 
@@ -90,11 +92,11 @@ internal sealed class EntryWindow
     {
         lock (_gate)
         {
-            if (_usedBytes > 0 && (_usedBytes + BytesOf(path) > MaxBytes || CallsOf(path) == MaxPerLock))
+            if (_usedBytes > 0 && (_usedBytes + BytesOf(path) > MaxBytes || (CallsOf(path) >= BusyFrom && _busyCalls == MaxPerLock - BusyFrom)))
                 return false;
 
             _usedBytes += BytesOf(path);
-            CallsOf(path)++;
+            _busyCalls += CallsOf(path)++ >= BusyFrom ? 1 : 0;
             return true;
         }
     }
@@ -104,7 +106,7 @@ internal sealed class EntryWindow
         lock (_gate)
         {
             _usedBytes -= BytesOf(path);
-            CallsOf(path)--;
+            _busyCalls -= --CallsOf(path) >= BusyFrom ? 1 : 0;
             if (_freed.CurrentCount == 0)
                 _freed.Release();
         }

@@ -19,7 +19,7 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
 
     private const int BatchCount = 4096;
     private const int MaxPath = 2048;
-    private const int MaxSearchedZnodes = 10_000;
+    private const int MaxSearchedLimit = 10_000;
     private const long InUse = long.MaxValue;
 
     // Each parent that is not InUse has a check at or before its time. A new child changes neither, because the check finds it.
@@ -33,7 +33,7 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
     /// <summary>Whether containers outside the allowance are tracked too.</summary>
     public bool IsEnabled { get; set; }
 
-    public long NextBatchAt => _checks.TryPeek(out _, out long first) ? first + Shortened(BatchWait) : long.MaxValue;
+    public long NextBatchAt => _checks.TryPeek(out _, out long first) ? first + BatchWait : long.MaxValue;
 
     /// <summary>Tracks a container, unless the tracked paths already take an eighth of the memory that the tree may use.</summary>
     /// <param name="isInAllowance">If so, it is due even without a first child, or the parents of rejected znodes would use up the allowance.</param>
@@ -53,20 +53,20 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
         if (isContainer)
             Schedule(znode.Path, 0);
         if (parent.ChildCount == 0)
-            Schedule(parent.Path, isContainer ? 0 : parent.Stat.Cversion > 1 ? ReusedWait : Shortened(Wait));
+            Schedule(parent.Path, isContainer ? 0 : parent.Stat.Cversion > 1 ? ReusedWait : Wait);
     }
 
     /// <summary>
     /// Makes a quota's idle containers due at once, and returns their number. It searches the committed tree, which is what the quota
     /// counts, so it also finds those of an earlier leader. A larger quota is left to the cleanup under pressure.
     /// </summary>
-    public int Reclaim(Quota quota, long usage)
+    public int Reclaim(Quota quota, long limit)
     {
-        if (!IsEnabled || usage > MaxSearchedZnodes || tree.Find(quota.Path) is not { } root)
+        if (!IsEnabled || limit > MaxSearchedLimit || tree.Find(quota.Path) is not { } root)
             return 0;
 
         int count = 0;
-        foreach (Znode leaf in QuotaUsage.Descend(root).Take(MaxSearchedZnodes).Where(static znode => znode.ChildCount == 0))
+        foreach (Znode leaf in QuotaUsage.Descend(root).Take(2 * MaxSearchedLimit).Where(static znode => znode.ChildCount == 0))
         {
             // The ancestors that have no other child go with it.
             for (Znode at = leaf; at != root && at.ChildCount <= 1 && IsDisposable(at.Stat, at.Data); at = at.Parent!.Value, count++)
@@ -105,9 +105,6 @@ internal sealed class IdleParents(DataTree tree, QuotaTable quotas, PendingChang
         stat is { EphemeralOwner: ZnodeOwner.Container, Cversion: > 0, Version: 0, Aversion: 0 } && data.Length == 0;
 
     private static long SizeOf(string path) => 100 + (2L * path.Length);
-
-    // With thousands of new lock names each second, a second's worth of idle parents would not fit into the CPU's caches.
-    private int Shortened(int wait) => _checks.Count > 1024 ? wait / 20 : wait;
 
     private bool MakeDue(string path)
     {

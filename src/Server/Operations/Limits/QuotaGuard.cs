@@ -82,7 +82,7 @@ internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, PendingChange
             long most = limits.CountHardLimit is > -1 and long hard ? hard : limits.Count;
             bool rejects = limits.CountHardLimit > -1 && pending.Rules.EnforceQuota;
             if (count > 0 && most > -1 && znodes > most && (rejects || !WasJustReported(quota)))
-                znodes -= quota.IdleZnodes ??= IdleParents.Reclaim(quota, usage.Count);
+                znodes -= quota.IdleZnodes ??= IdleParents.Reclaim(quota, most);
             bool countFits = count == 0 || IsWithin(quota, "count", "CountLimit", znodes, limits.Count, limits.CountHardLimit);
             bool bytesFit = bytes == 0 || IsWithin(quota, "bytes", "ByteLimit", usage.Bytes + bytes, limits.Bytes, limits.ByteHardLimit);
             return (countFits ? QuotaExcess.None : QuotaExcess.Count) | (bytesFit ? QuotaExcess.None : QuotaExcess.Bytes);
