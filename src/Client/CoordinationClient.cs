@@ -42,7 +42,6 @@ public sealed partial class CoordinationClient : ICoordinationClient
         _loop = new(_options, time, services, _log, _metrics);
         _loop.Failures.HostedServer = services?.HostedServer;
         _lifetime = new(this, _options, _loop, access, _metrics, _log) { Endpoint = endpoint };
-        _metrics.Show(_loop);
         CoordinationDiagnostics.SetLogger(this, _log);
         _loop.Renewal?.ReportTo(this);
         _retry = services?.ConfigureCallRetry is { } configure ? new(configure, time.Pauses) : null;
@@ -55,6 +54,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
             string chroot = endpoint is null ? ServerList.Parse(_options.ConnectionString, allowUnusualChroot: true).Chroot : "";
             Session.SharedServices = new(new CoordinationClient(this, access.Sharing(shared)), shared, chroot);
         }
+
+        _metrics.Show(_loop);
     }
 
     /// <summary>Creates a view of another client's session that has no chroot. It closes when its owner does.</summary>

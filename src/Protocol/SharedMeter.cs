@@ -8,7 +8,7 @@ namespace Coordination.Protocol;
 /// <summary>The instruments of all clients, all recipes or all servers that have no <see cref="IMeterFactory"/>.</summary>
 /// <remarks>
 /// When a host disposes its meter, OpenTelemetry stops listening to every existing instrument with the same names, and follows only new
-/// ones. A <c>MetricCollector</c> never follows. So each user keeps its instruments, and later users get a new generation only if a listener
+/// ones. A <c>MetricCollector</c> never follows. So a user that joins keeps its instruments, and later users get a new generation only if a listener
 /// will follow. An unused generation is disposed only together with a host's meter, because it would end the metrics of everyone else.
 /// </remarks>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It lives as long as the process.")]
@@ -22,11 +22,11 @@ internal sealed class SharedMeter<TInstruments>
     private readonly MeterListener _disposals = new();
     private readonly ConditionalWeakTable<Meter, Instrument> _watched = [];
     private readonly List<Generation> _generations = [];
-    private Generation? _current;
+    private volatile Generation? _current;
 
     /// <param name="name">The name of the meter.</param>
     /// <param name="publish">Creates the instruments on a new meter.</param>
-    /// <param name="mustStay">Whether <see cref="Current"/> may have users that did not <see cref="Join"/>.</param>
+    /// <param name="mustStay">Whether a replacement could do harm, for users that read <see cref="Current"/> for each measurement.</param>
     public SharedMeter(string name, Func<Meter, TInstruments> publish, Func<bool>? mustStay = null)
     {
         (_name, _publish, _mustStay) = (name, publish, mustStay);
@@ -34,18 +34,7 @@ internal sealed class SharedMeter<TInstruments>
     }
 
     /// <summary>The instruments for a new user. They are published on first use.</summary>
-    public TInstruments Current
-    {
-        get
-        {
-            lock (_gate)
-            {
-                if (_current is null)
-                    _generations.Add(_current = new(new(_name)));
-                return _current.Instruments ??= _publish(_current.Meter);
-            }
-        }
-    }
+    public TInstruments Current => _current?.Instruments ?? Publish();
 
     /// <summary>Returns <see cref="Current"/>, which is not disposed before the caller passes it to <see cref="Leave"/>.</summary>
     public TInstruments Join()
@@ -76,6 +65,16 @@ internal sealed class SharedMeter<TInstruments>
             _disposals.EnableMeasurementEvents(instrument);
     }
 
+    private TInstruments Publish()
+    {
+        lock (_gate)
+        {
+            if (_current is null)
+                _generations.Add(_current = new(new(_name)));
+            return _current.Instruments ??= _publish(_current.Meter);
+        }
+    }
+
     /// <summary>Whether a listener would accept a second instrument with the name of one that is in use.</summary>
     private bool WouldBeFollowed(Meter meter)
     {
@@ -85,14 +84,23 @@ internal sealed class SharedMeter<TInstruments>
 
         // With a scope of its own, it cannot be mistaken for the shared meter.
         using Meter trial = new(new MeterOptions(_name) { Scope = this });
-        return published.Any(instrument => instrument.Meter == meter && instrument.Enabled && trial.CreateCounter<long>(instrument.Name).Enabled);
+        try
+        {
+            return published.Any(instrument => instrument.Meter == meter && instrument.Enabled && trial.CreateCounter<long>(instrument.Name).Enabled);
+        }
+        catch (Exception)
+        {
+            // The listener expects another kind of instrument under this name, so it would accept that.
+            return true;
+        }
     }
 
     private void Replace()
     {
         lock (_gate)
         {
-            if (_current is not null && _mustStay?.Invoke() != true && WouldBeFollowed(_current.Meter))
+            bool isReplaced = _current is not null && _mustStay?.Invoke() != true && WouldBeFollowed(_current.Meter);
+            if (isReplaced)
                 _current = null;
 
             foreach (Generation unused in _generations.FindAll(generation => generation != _current && generation.Users == 0))
@@ -100,6 +108,10 @@ internal sealed class SharedMeter<TInstruments>
                 _generations.Remove(unused);
                 unused.Meter.Dispose();
             }
+
+            // The gauges of users that did not join must not wait for their next measurement.
+            if (isReplaced && _mustStay is not null)
+                Publish();
         }
     }
 

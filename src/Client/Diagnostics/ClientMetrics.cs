@@ -22,14 +22,11 @@ internal sealed class ClientMetrics(IMeterFactory? factory, string? name, bool d
 
     private static readonly SharedMeter<Instruments> Shared = new(CoordinationDiagnostics.MeterName, static meter => new(meter));
     private static readonly ConditionalWeakTable<Meter, Lazy<Instruments>> OfMeters = [];
-    private static int _openClients;
 
     private readonly KeyValuePair<string, object?>[] _client = name is null ? [] : [new("coordination.client", name)];
     private Instruments? _instruments;
     private int _pendingDeletes;
     private IDisposable? _gauges;
-
-    public static bool HasOpenClients => Volatile.Read(ref _openClients) > 0;
 
     public bool MeasuresDuration => _instruments is { Duration.Enabled: true };
 
@@ -41,7 +38,6 @@ internal sealed class ClientMetrics(IMeterFactory? factory, string? name, bool d
         if (!disabled)
             _instruments = factory is null ? Shared.Join() : InstrumentsOf(factory);
         _gauges = _instruments?.Gauges.Add(loop, this, _client);
-        Interlocked.Increment(ref _openClients);
     }
 
     /// <summary>Records the duration of an operation.</summary>
@@ -76,7 +72,6 @@ internal sealed class ClientMetrics(IMeterFactory? factory, string? name, bool d
     /// <inheritdoc/>
     public void Dispose()
     {
-        Interlocked.Decrement(ref _openClients);
         _gauges?.Dispose();
         if (_instruments is not null)
             Shared.Leave(_instruments);

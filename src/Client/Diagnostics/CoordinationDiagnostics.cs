@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
@@ -27,13 +26,6 @@ public static class CoordinationDiagnostics
     /// an activity is running.
     /// </summary>
     public static bool CanStartSpan => !RootSpansSuppressed.Value || HasRunningParent;
-
-    /// <summary>
-    /// Gets a value indicating whether the process has a client that has not been disposed. The recipes keep their instruments while it
-    /// does. Applications do not use this property.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static bool HasOpenClients => ClientMetrics.HasOpenClients;
 
     /// <summary>Whether an activity is running. Background work can inherit the activity of a request that ended long ago.</summary>
     internal static bool HasRunningParent => Activity.Current is { IsStopped: false };

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Coordination.Client;
 using Coordination.Server;
 using Coordination.Testing;
@@ -21,8 +22,9 @@ public sealed class SharedMeterTests : IAsyncLifetime
     private const string Requests = "coordination.server.requests";
     private const string Znodes = "coordination.server.znodes";
 
-    // The tests share one copy, because each new one must be compiled again.
+    // The tests share two copies, because each new one must be compiled again.
     private static readonly IsolatedMeters Isolated = new();
+    private static readonly IsolatedMeters WithoutCollectors = new();
 
     /// <summary>Removes the instruments of the previous test.</summary>
     public ValueTask InitializeAsync() => new(Isolated.RunAsync(static async () =>
@@ -62,26 +64,6 @@ public sealed class SharedMeterTests : IAsyncLifetime
         },
         hasExporter);
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task Collector_keeps_measuring_locks_if_an_open_client_has_not_used_one_yet(bool disablesMetrics) => Isolated.RunAsync(
-        static async (bool disablesMetrics) =>
-        {
-            using ExporterModel exporter = new();
-            using MetricCollector<double> waits = new(null, CoordinationDiagnostics.MeterName, Waits);
-            await using EmbeddedServer server = await FrozenTime.StartServerAsync();
-            await LockWithNewClientAsync(server);
-            await using CoordinationClient open = NewClient(server, disablesMetrics);
-
-            await RunHostAsync();
-            await LockOnceAsync(open);
-            await LockWithNewClientAsync(server);
-
-            Assert.Equal(3, waits.GetMeasurementSnapshot().Count);
-        },
-        disablesMetrics);
-
     [Fact]
     public Task Collector_measures_a_later_client_if_no_exporter_listens() => Isolated.RunAsync(static async () =>
     {
@@ -99,7 +81,51 @@ public sealed class SharedMeterTests : IAsyncLifetime
     });
 
     [Fact]
-    public Task Client_server_and_lock_that_follow_a_host_are_exported_and_no_instruments_pile_up() => Isolated.RunAsync(static async () =>
+    public Task Collector_measures_the_locks_of_a_later_client_beside_an_exporter() => Isolated.RunAsync(static async () =>
+    {
+        using ExporterModel exporter = new();
+        using MetricCollector<double> waits = new(null, CoordinationDiagnostics.MeterName, Waits);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await LockWithNewClientAsync(server);
+
+        await RunHostAsync();
+        await LockWithNewClientAsync(server);
+
+        Assert.Equal(2, waits.GetMeasurementSnapshot().Count);
+    });
+
+    [Fact]
+    public Task Listener_that_expects_a_histogram_does_not_fail_the_disposal_of_a_host() => Isolated.RunAsync(static async () =>
+    {
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using CoordinationClient client = NewClient(server);
+        using MeterListener listener = new();
+        listener.InstrumentPublished = static (instrument, listener) =>
+        {
+            if (instrument.Name == Calls)
+                listener.EnableMeasurementEvents((Histogram<double>)instrument);
+        };
+        listener.Start();
+
+        Assert.Null(await Record.ExceptionAsync(RunHostAsync));
+    });
+
+    [Fact]
+    public Task Locks_of_an_open_client_are_exported_after_a_host() => WithoutCollectors.RunAsync(static async () =>
+    {
+        using ExporterModel exporter = new();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using CoordinationClient client = NewClient(server);
+        await LockOnceAsync(client);
+
+        await RunHostAsync();
+        await LockOnceAsync(client);
+
+        AssertExports(exporter, Waits);
+    });
+
+    [Fact]
+    public Task Client_server_and_lock_that_follow_a_host_are_exported_and_no_instruments_pile_up() => WithoutCollectors.RunAsync(static async () =>
     {
         using ExporterModel exporter = new();
         List<int> instruments = [];
@@ -183,8 +209,8 @@ public sealed class SharedMeterTests : IAsyncLifetime
         await host.StopAsync(Cancellation);
     }
 
-    private static CoordinationClient NewClient(EmbeddedServer server, bool disablesMetrics = false) =>
-        TestClient.From(new() { ConnectionString = server.ConnectionString, DisableMetrics = disablesMetrics }, new());
+    private static CoordinationClient NewClient(EmbeddedServer server) =>
+        TestClient.From(new() { ConnectionString = server.ConnectionString }, new());
 
     private static async Task LockWithNewClientAsync(EmbeddedServer server)
     {

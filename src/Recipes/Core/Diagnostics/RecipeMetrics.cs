@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.Loader;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -16,7 +17,7 @@ internal sealed class RecipeMetrics
     // An application can have a queue for each tenant, so the number of tag values is limited.
     private const int MaxQueueNames = 100;
 
-    // Histogram buckets in seconds, sized for anything from an uncontended lock to a leadership term.
+    // Histogram buckets in seconds, sized for anything from an uncontended lock to a leadership term. Must be declared before Shared.
     private static readonly InstrumentAdvice<double> Durations = new()
     {
         HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600],
@@ -29,27 +30,38 @@ internal sealed class RecipeMetrics
     private static readonly ConcurrentDictionary<ZnodePath, int> Depths = new();
     private static readonly ConcurrentDictionary<string, bool> QueueNames = new(StringComparer.Ordinal);
 
-    // A collector of these metrics measures every client, including later ones. So they are replaced only while no client is open.
-    private static readonly SharedMeter<Instruments> WithoutHost =
-        new(MeterName, static meter => new(meter), mustStay: static () => CoordinationDiagnostics.HasOpenClients);
+    private static readonly SharedMeter<Instruments> WithoutHost = new(MeterName, static meter => new(meter), MayHaveCollector);
 
-    public static readonly RecipeMetrics None = new(instruments: null);
+    /// <summary>The metrics of recipes that are created from a client without dependency injection.</summary>
+    public static readonly RecipeMetrics Shared = new(WithoutHost);
 
-    private readonly Instruments? _instruments;
+    public static readonly RecipeMetrics None = new(shared: null);
+
+    private readonly Instruments? _own;
+    private readonly SharedMeter<Instruments>? _shared;
 
     public RecipeMetrics(IMeterFactory factory)
     {
-        _instruments = new(factory.Create(new MeterOptions(MeterName)));
-        WithoutHost.ReplaceAfter(_instruments.JobAbandoned);
-
-        // The totals belong to the process, so a collector finds them without a host's scope.
-        _ = WithoutHost.Current;
+        _own = new(factory.Create(new MeterOptions(MeterName)));
+        WithoutHost.ReplaceAfter(_own.JobAbandoned);
     }
 
-    private RecipeMetrics(Instruments? instruments) => _instruments = instruments;
+    private RecipeMetrics(SharedMeter<Instruments>? shared)
+    {
+        _shared = shared;
 
-    /// <summary>The metrics of recipes that are created from a client without dependency injection.</summary>
-    public static RecipeMetrics Shared => new(WithoutHost.Current);
+        // Publish the instruments now, so that a listener knows them before the first measurement.
+        _ = Current;
+    }
+
+    private Instruments? Current => _own ?? _shared?.Current;
+
+    /// <summary>
+    /// A <c>MetricCollector</c> would silently miss every lock on new instruments. No API shows who listens, so the old ones stay if its
+    /// library is loaded.
+    /// </summary>
+    private static bool MayHaveCollector() => AssemblyLoadContext.GetLoadContext(typeof(RecipeMetrics).Assembly)!.Assemblies
+        .Any(static assembly => assembly.GetName().Name == "Microsoft.Extensions.Diagnostics.Testing");
 
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
 
@@ -59,33 +71,33 @@ internal sealed class RecipeMetrics
 
     /// <summary>Records the duration of a wait. <paramref name="recipe"/> is one of <see cref="RecipeNames"/>.</summary>
     public void Waited(string recipe, bool acquired, TimeSpan elapsed) =>
-        Record(_instruments?.Wait, elapsed, Tag("coordination.recipe", recipe), Tag("coordination.outcome", Outcome(acquired)));
+        Record(Current?.Wait, elapsed, Tag("coordination.recipe", recipe), Tag("coordination.outcome", Outcome(acquired)));
 
-    public void Held(string recipe, TimeSpan elapsed) => Record(_instruments?.Hold, elapsed, Tag("coordination.recipe", recipe));
+    public void Held(string recipe, TimeSpan elapsed) => Record(Current?.Hold, elapsed, Tag("coordination.recipe", recipe));
 
     public void Lost(string recipe, HoldLoss cause) =>
-        Count(_instruments?.Lost, Tag("coordination.recipe", recipe), Tag("coordination.cause", cause switch
+        Count(Current?.Lost, Tag("coordination.recipe", recipe), Tag("coordination.cause", cause switch
         {
             HoldLoss.Session => "session",
             HoldLoss.Deleted => "deleted",
             _ => "suspended",
         }));
 
-    public void BrokenEntry() => Count(_instruments?.Broken);
+    public void BrokenEntry() => Count(Current?.Broken);
 
     /// <summary>Records how late a scheduled run started. The set of job names is fixed at startup, so the name is a safe tag.</summary>
-    public void JobStarted(string job, TimeSpan delay) => Record(_instruments?.JobDelay, delay, Tag("coordination.job.name", job));
+    public void JobStarted(string job, TimeSpan delay) => Record(Current?.JobDelay, delay, Tag("coordination.job.name", job));
 
     public void JobEnded(string job, string outcome, TimeSpan elapsed) =>
-        Record(_instruments?.JobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
+        Record(Current?.JobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
 
     /// <summary>Counts a scheduled run that was abandoned because its instance repeatedly crashed or lost the job's lock.</summary>
-    public void JobAbandoned(string job) => Count(_instruments?.JobAbandoned, Tag("coordination.job.name", job));
+    public void JobAbandoned(string job) => Count(Current?.JobAbandoned, Tag("coordination.job.name", job));
 
     public void QueueItemProcessed(ZnodePath queue, string outcome, TimeSpan elapsed) =>
-        Record(_instruments?.QueueDuration, elapsed, QueueTag(queue), Tag("coordination.outcome", outcome));
+        Record(Current?.QueueDuration, elapsed, QueueTag(queue), Tag("coordination.outcome", outcome));
 
-    public void QueueItemCrashed(ZnodePath queue) => Count(_instruments?.QueueCrashes, QueueTag(queue));
+    public void QueueItemCrashed(ZnodePath queue) => Count(Current?.QueueCrashes, QueueTag(queue));
 
     public void FailingChanged(string recipe, int change) => Add(Failing, recipe, change);
 
