@@ -208,7 +208,6 @@ internal sealed class SessionLoop
                 return false;
 
             _failure?.Throw();
-            bool hadRequests = !_inbox.IsEmpty;
             _inbox.Drain(_requests)?.Throw();
 
             // When the client has closed, skip BeginWait, so that callers do not send on their own threads. End fails the queued requests.
@@ -226,7 +225,6 @@ internal sealed class SessionLoop
             socket = connection?.Readiness;
             wantsWrite = connection is { WantsWrite: true };
             timeout = connection is { MayHoldInput: true } ? TimeSpan.Zero : _nextIterationAt - _clock.Now;
-            timeout = _inbox.Polling.LimitSleep(timeout, _requests.InFlight, hadRequests);
             return true;
         }
         catch (Exception e)
@@ -397,10 +395,6 @@ internal sealed class SessionLoop
 
     private void SendOrWake()
     {
-        // A change of the demand moves the session's deadline, so it never waits for the next poll.
-        if (_inbox.Polling.IsActive && Demand == _session.Demand)
-            return;
-
         // An I/O thread that is awake checks for work before it sleeps. If this call comes from one of its inline continuations, the
         // request is sent in the next iteration, together with any others that the continuations make.
         while ((_wake.IsWaiting || _completions.IsCompletingOnAnotherThread) && HasWork)

@@ -16,8 +16,6 @@ internal sealed class RequestInbox(WakeUp wake)
     private bool _isStarted;
     private bool _isClosed;
 
-    public InboxPolling Polling { get; } = new();
-
     public bool IsEmpty
     {
         get
