@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 
 namespace Coordination.Recipes;
@@ -26,7 +27,18 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
     public async Task WaitAsync(Task cleanup, CancellationToken giveUp)
     {
         Task wait = cleanup.WaitAsync(giveUp);
-        await wait.WaitAsync(_stopping.Token).ConfigureAwait(RetryRules.NoThrow);
+        await UntilShutdown(wait);
+        await FinishAsync(cleanup, wait);
+    }
+
+    /// <summary>
+    /// The first half of <see cref="WaitAsync(Task, CancellationToken)"/>, for a lock's release, which one more suspended method would slow.
+    /// </summary>
+    public ConfiguredTaskAwaitable UntilShutdown(Task wait) => wait.WaitAsync(_stopping.Token).ConfigureAwait(RetryRules.NoThrow);
+
+    /// <summary>The second half, which applies the shutdown limit if the wait has not ended.</summary>
+    public async Task FinishAsync(Task cleanup, Task wait)
+    {
         wait = ObserveAsync(wait);
 
         // During shutdown, skip the wait if an earlier cleanup timed out and is still pending. Responses arrive in order, so this cleanup

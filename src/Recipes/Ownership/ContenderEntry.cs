@@ -12,6 +12,9 @@ namespace Coordination.Recipes;
 internal readonly struct ContenderEntry(
     RecipeContext context, ContenderQueue queue, EntryWindow.Slot slot, ReadOnlyMemory<byte> data, LocalWaiter? waiter) : IDisposable
 {
+    // The options are immutable, and most of an application's locks use the same ones.
+    private static volatile CreateOptions _latestOptions = new() { Kind = CreateKind.EphemeralSequential, CreateParents = true };
+
     /// <summary>Takes over a slot, and announces the caller to the client's other callers.</summary>
     /// <param name="maximumHoldTime">The limit that a request records with its work.</param>
     public static ContenderEntry Begin(
@@ -33,15 +36,7 @@ internal readonly struct ContenderEntry(
     /// <summary>Creates the contender's znode. If the lock may be free, the queue is listed in the same round trip.</summary>
     public ValueTask<Znode> CreateAsync(CancellationToken cancellationToken)
     {
-        CreateOptions options = new()
-        {
-            Kind = CreateKind.EphemeralSequential,
-            CreateParents = true,
-            TemporaryParentsUnder = queue.TemporaryParentsUnder,
-            RefuseValuesInParents = queue.RefusesValuesInParents,
-            SurviveLostReply = !queue.HasUnprefixedNames,
-            ListSiblings = waiter?.ListsOnEntry ?? true,
-        };
+        CreateOptions options = OptionsFor(queue, listsSiblings: waiter?.ListsOnEntry ?? true);
         ZnodePath unnumbered = queue.Path / (queue.NamePrefix + queue.Kind.BaseName);
         ValueTask<Znode> creating = queue.HasUnprefixedNames
             ? new(new UnprefixedContenders(context).CreateAsync(unnumbered, data, options, cancellationToken))
@@ -73,6 +68,21 @@ internal readonly struct ContenderEntry(
         if (waiter is { Contender: null })
             waiter.Leave();
         slot.Dispose();
+    }
+
+    private static CreateOptions OptionsFor(ContenderQueue queue, bool listsSiblings)
+    {
+        CreateOptions latest = _latestOptions;
+        return latest.TemporaryParentsUnder == queue.TemporaryParentsUnder && latest.RefuseValuesInParents == queue.RefusesValuesInParents
+            && latest.SurviveLostReply != queue.HasUnprefixedNames && latest.ListSiblings == listsSiblings
+            ? latest
+            : _latestOptions = latest with
+            {
+                TemporaryParentsUnder = queue.TemporaryParentsUnder,
+                RefuseValuesInParents = queue.RefusesValuesInParents,
+                SurviveLostReply = !queue.HasUnprefixedNames,
+                ListSiblings = listsSiblings,
+            };
     }
 
     private QueueView ViewOf(ZnodeChildren siblings, Contender contender)

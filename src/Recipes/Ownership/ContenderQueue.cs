@@ -37,7 +37,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 
     public QueueInspector Inspector => new(context.Client, Path, rules);
 
-    public QueueObserver Observer { get; } = new(context, path, rules, kind);
+    /// <summary>Created on demand, because a free lock needs none. It has no state, so two threads may each create one.</summary>
+    public QueueObserver Observer => field ??= new(context, Path, rules, Kind);
 
     public ContenderKind Kind { get; } = kind;
 
@@ -105,20 +106,41 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         }
     }
 
-    /// <summary>
-    /// Deletes a contender and waits for the result. Never throws: the client retries an unconfirmed delete in the background.
-    /// </summary>
-    /// <returns>True if the znode is known to have been deleted by another client or with its session.</returns>
-    public Task<bool> LeaveAsync(Contender contender)
+    /// <summary>Starts deleting a contender. Pass the result to <see cref="EndLeaveAsync"/>.</summary>
+    /// <returns>False if the znode is known to have been deleted by another client or with its session.</returns>
+    public Task<bool> BeginLeave(Contender contender)
     {
+        ExitFlush.Begin();
+
         // Send the delete before waking this client's next waiter. A session's requests run in order, so that waiter will see the delete.
         Task<bool> deleting = DeleteAsync(contender);
         contender.Waiter?.Leave();
         return deleting;
     }
 
+    /// <summary>Waits for a contender's delete. Never throws: the client retries an unconfirmed delete in the background.</summary>
+    public async Task EndLeaveAsync(Contender contender, Task deleting)
+    {
+        try
+        {
+            await deleting;
+        }
+        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        {
+            context.Logger.ReleaseUnconfirmed(contender.Path, e);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The client is closed: the end of its session deletes the znode.
+        }
+        finally
+        {
+            ExitFlush.End();
+        }
+    }
+
     /// <summary>Deletes a contender without waiting. Used after a cancellation, a timeout or a failure.</summary>
-    public void Abandon(Contender contender) => _ = LeaveAsync(contender);
+    public void Abandon(Contender contender) => _ = EndLeaveAsync(contender, BeginLeave(contender));
 
     /// <summary>Whether another queue's contenders stand in this queue, as readers do with writers.</summary>
     public bool Includes(ContenderQueue other) => other.Path == Path && rules.Includes(other.Kind);
@@ -141,30 +163,25 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public Task RejectIncompatibleAsync(CancellationToken cancellationToken) =>
         context.ForeignChildren.Incompatible.RejectAsync(Path, rules, cancellationToken);
 
-    private async Task<bool> DeleteAsync(Contender contender)
+    // Not async, because one more suspended method would slow every release.
+    private Task<bool> DeleteAsync(Contender contender)
     {
-        ExitFlush.Begin();
         try
         {
-            if (HasUnprefixedNames)
-                await new UnprefixedContenders(context).DeleteAsync(contender.Path, contender.Czxid);
-            else
-                return !await context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None);
+            return HasUnprefixedNames
+                ? DeleteUnprefixedAsync(contender)
+                : context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None).AsTask();
         }
-        catch (Exception e) when (e is CoordinationException or OperationCanceledException)
+        catch (Exception e)
         {
-            context.Logger.ReleaseUnconfirmed(contender.Path, e);
+            return Task.FromException<bool>(e);
         }
-        catch (ObjectDisposedException)
-        {
-            // The client is closed: the end of its session deletes the znode.
-        }
-        finally
-        {
-            ExitFlush.End();
-        }
+    }
 
-        return false;
+    private async Task<bool> DeleteUnprefixedAsync(Contender contender)
+    {
+        await new UnprefixedContenders(context).DeleteAsync(contender.Path, contender.Czxid);
+        return true;
     }
 
     /// <summary>Waits until this client's earlier contenders have left, and then reads the contender's position from the server.</summary>

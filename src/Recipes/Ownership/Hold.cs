@@ -37,7 +37,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private ITimer? _watchLater;
     private bool _isWatching;
     private Task? _release;
-    private Task<bool>? _left;
+    private Task<bool>? _deleting;
     private int _state;
 
     private Hold(
@@ -93,7 +93,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public bool IsReleased => Volatile.Read(ref _state) == Released;
 
     /// <summary>Whether the release found the znode already deleted, which means that ownership had been lost unnoticed.</summary>
-    public bool WasFoundDeleted => _left is { IsCompletedSuccessfully: true, Result: true };
+    public bool WasFoundDeleted => _deleting is { IsCompletedSuccessfully: true, Result: false };
 
     /// <summary>Completes when the hold has ended: true if it was lost, false if it was released.</summary>
     public Task<bool> Ended => LazyInitializer.EnsureInitialized(ref _ended, static () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
@@ -208,12 +208,13 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         using IDisposable? quiet = _isBackground || !held ? CoordinationDiagnostics.SuppressRootSpans() : null;
         StopWatching();
         Contender.Ticket?.Remove(this);
-        Task left = _left = _queue.LeaveAsync(Contender);
+        Task deleting = _deleting = _queue.BeginLeave(Contender);
         try
         {
             // Wait for the delete only if the lock was still held, and stop if the session is lost. The delete continues in the background.
-            if (held)
-                await _context.Cleanups.WaitAsync(left, _session.Lost);
+            Task wait = held ? deleting.WaitAsync(_session.Lost) : Task.CompletedTask;
+            await _context.Cleanups.UntilShutdown(wait);
+            await _context.Cleanups.FinishAsync(_queue.EndLeaveAsync(Contender, deleting), wait);
         }
         finally
         {
