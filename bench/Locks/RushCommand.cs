@@ -50,12 +50,13 @@ internal static class RushCommand
         Option<string[]> only = CommonOptions.Only();
         var delay = new Option<double>("--delay") { Description = "Milliseconds to add to each of the members' fsyncs." };
         var noRedis = new Option<bool>("--no-redis") { Description = "Measure only Coordination." };
+        var runs = new Option<int>("--runs") { Description = "How often the systems take turns. The medians are reported.", DefaultValueFactory = _ => 1 };
         Option<string?> beside = SdkBuild.BesideOption();
         Option<bool> jit = CommonOptions.Jit();
         Option<bool> markdown = CommonOptions.Markdown();
         var command = new Command("rush", "Measure a lock or semaphore that thousands of callers want.")
         {
-            seconds, only, delay, noRedis, beside, jit, markdown,
+            seconds, runs, only, delay, noRedis, beside, jit, markdown,
         };
         command.SetAction(async (arguments, _) =>
         {
@@ -68,20 +69,22 @@ internal static class RushCommand
             using FsyncDelay? disk = FsyncDelay.For(TimeSpan.FromMilliseconds(arguments.GetValue(delay)));
             using InitEnsemble ensemble = InitEnsemble.Coordination(disk);
             ensemble.AwaitLeader();
+            int turns = Math.Max(1, arguments.GetValue(runs));
             Table table = await MeasureAsync(
-                ensemble, SdkBuild.CurrentAnd(arguments.GetValue(beside)), [.. rows], TimeSpan.FromSeconds(arguments.GetValue(seconds)));
+                ensemble, SdkBuild.CurrentAnd(arguments.GetValue(beside)), [.. rows], turns, TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             table.Show();
             if (arguments.GetValue(markdown))
-                BenchmarkPage.Replace("rush", $"One run of {arguments.GetValue(seconds)} s for each figure.", table);
+                BenchmarkPage.Replace("rush", $"{(turns == 1 ? "One run" : $"Medians of {turns} runs")} of {arguments.GetValue(seconds)} s.", table);
         });
         return command;
     }
 
-    private static async Task<Table> MeasureAsync(InitEnsemble ensemble, SdkBuild[] sdks, Row[] rows, TimeSpan duration)
+    private static async Task<Table> MeasureAsync(InitEnsemble ensemble, SdkBuild[] sdks, Row[] rows, int runs, TimeSpan duration)
     {
         using ServerProcess redis = PeerServers.Redis(isDurable: false);
         ConnectionMultiplexer[] connections =
             await Task.WhenAll(ensemble.Servers.Select(_ => ConnectionMultiplexer.ConnectAsync(redis.EndPoint.ToString())));
+        IDatabase[] databases = Array.ConvertAll(connections, static connection => connection.GetDatabase());
         Dictionary<SdkBuild, IAsyncDisposable[]> clients = sdks.ToDictionary(static sdk => sdk, sdk => ensemble.Servers
             .Select(server => sdk.Bind(Connect)(server.EndPoint.ToString(), ensemble.AuthoritiesFile, ensemble.CertificateFile)).ToArray());
         var table = new Table(
@@ -97,26 +100,42 @@ internal static class RushCommand
 
         foreach (Row row in rows)
         {
-            foreach (SdkBuild sdk in sdks)
-                await AddAsync(sdk.NameOn(KnownServers.CoordinationName), clients[sdk], row, On(sdk, row.Title), On(sdk, PlainLock));
-
+            List<Subject> subjects =
+            [
+                .. sdks.Select(sdk => new Subject(
+                    sdk.NameOn(KnownServers.CoordinationName),
+                    callers => RunAsync(clients[sdk], row, On(sdk, row.Title), On(sdk, PlainLock), callers, duration))),
+            ];
             if (row.OnRedis is { } onRedis)
-                await AddAsync<IDatabase>(redis.Name, [.. connections.Select(static c => c.GetDatabase())], row, onRedis, TryLockAsync);
+                subjects.Add(new(redis.Name, callers => RunAsync<IDatabase>(databases, row, onRedis, TryLockAsync, callers, duration)));
+            await AddAsync(table, row, subjects, runs);
         }
 
         foreach (IAsyncDisposable client in clients.Values.SelectMany(static all => all).Concat(connections))
             await client.DisposeAsync();
         return table;
+    }
 
-        async Task AddAsync<TClient>(string system, TClient[] all, Row row, Attempt<TClient> attempt, Attempt<TClient> unrelated)
+    private static async Task AddAsync(Table table, Row row, List<Subject> subjects, int runs)
+    {
+        // The order alternates, because the first system of a row also warms up the servers and the thread pool for it.
+        List<(Subject Subject, Result Few, Result Many)> results = [];
+        for (int run = 0; run < runs; run++)
         {
-            Result few = await RunAsync(all, row, attempt, unrelated, Few, duration);
-            Result many = await RunAsync(all, row, attempt, unrelated, Many, duration);
-            double kept = many.PerSecond / few.PerSecond;
-            bool holds = kept >= 0.8 && many.UnrelatedMs < 250;
+            foreach (Subject subject in run % 2 == 0 ? subjects : Enumerable.Reverse(subjects))
+                results.Add((subject, await subject.RunAsync(Few), await subject.RunAsync(Many)));
+        }
+
+        foreach (IGrouping<Subject, (Subject Subject, Result Few, Result Many)> own in results.GroupBy(static result => result.Subject))
+        {
+            double few = Trials.MedianOf(own.Select(static result => result.Few.PerSecond));
+            double many = Trials.MedianOf(own.Select(static result => result.Many.PerSecond));
+            double longest = Trials.MedianOf(own.Select(static result => result.Many.LongestMs));
+            double unrelated = Trials.MedianOf(own.Select(static result => result.Many.UnrelatedMs));
+            bool holds = many / few >= 0.8 && unrelated < 250;
             table.Add(
-                row.Title, system, Table.Rounded(few.PerSecond), Table.Rounded(many.PerSecond), Table.Percent(kept),
-                Table.Rounded(many.LongestMs), Table.Rounded(many.UnrelatedMs), !row.HasTarget ? "" : holds ? "yes" : "NO");
+                row.Title, own.Key.System, Table.Rounded(few), Table.Rounded(many), Table.Percent(many / few),
+                Table.Rounded(longest), Table.Rounded(unrelated), !row.HasTarget ? "" : holds ? "yes" : "NO");
         }
     }
 
@@ -219,6 +238,8 @@ internal static class RushCommand
     private sealed record Row(
         string Title, int HoldMs, TimeSpan Wait, Attempt<CoordinationClient> OnSdk, Attempt<IDatabase>? OnRedis, bool IsSteady = false,
         bool HasTarget = true);
+
+    private sealed record Subject(string System, Func<int, Task<Result>> RunAsync);
 
     private sealed record Result(double PerSecond, double LongestMs, double UnrelatedMs);
 }
