@@ -119,10 +119,10 @@ public sealed class QueueEntryTests
     [Fact]
     public void Output_that_waits_at_the_socket_counts_as_unread()
     {
-        _client.Link.Unsent = 1 << 19;
+        _client.Link.Statistics.Unsent = 1 << 19;
         Assert.NotNull(_client.Enter("/a").Queue);
 
-        _client.Link.Unsent = 1 << 20;
+        _client.Link.Statistics.Unsent = 1 << 20;
         Assert.Null(_client.Enter("/a").Queue);
     }
 

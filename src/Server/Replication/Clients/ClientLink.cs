@@ -48,9 +48,6 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     /// </summary>
     public long EventBytes { get; set; }
 
-    /// <summary>The bytes that have left <see cref="Output"/> and still wait for the socket. The runtime sets it.</summary>
-    public int Unsent { get; set; }
-
     /// <summary>Why the connection must be closed once <see cref="Output"/> is sent, or None while it should stay open.</summary>
     public CloseReason Close { get; private set; }
 

@@ -12,6 +12,9 @@ internal sealed class LinkStatistics
 
     public long PacketsSent { get; set; }
 
+    /// <summary>The bytes that have left <see cref="ClientLink.Output"/> and still wait for the socket. The runtime sets it.</summary>
+    public int Unsent { get; set; }
+
     /// <summary>When the connection was accepted, in Unix milliseconds.</summary>
     public long EstablishedAt { get; set; }
 

@@ -199,7 +199,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
 
     private void AppendQueue(ClientLink link, string child, ref JuteWriter writer)
     {
-        long space = Math.Min(MaxOutputWithListing - link.Output.Length - link.Unsent, context.ResponseMemory.MaxReplyBytes(link));
+        long space = Math.Min(MaxOutputWithListing - link.Output.Length - link.Statistics.Unsent, context.ResponseMemory.MaxReplyBytes(link));
         if (SiblingListing.TryWrite(child, applied.State, link, ref writer, QueueEntry.MaxListed, space) is > 0 and long size)
             _statistics.Namespaces?.AddListing(child.AsSpan(0, child.LastIndexOf('/')), size);
     }

@@ -43,7 +43,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         long unread = client.Unread;
         UnreadBytes += unread - client.CountedUnread;
         client.CountedUnread = unread;
-        client.Link.Unsent = client.Connection.Unsent;
+        client.Link.Statistics.Unsent = client.Connection.Unsent;
         if (unread < limits.PauseReadingAt)
             EndListing(client);
         if (unread < limits.PauseReadingAt || client.ReadBy != 0)
