@@ -15,6 +15,8 @@ internal sealed class WaitNote
     /// <summary>A caller whose position is not known yet counts as waiting after this time.</summary>
     private static readonly TimeSpan UnknownPositionDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>How long a crowded lock must keep its holder before notes are written. They would slow a rush, which is no deadlock.</summary>
+    private static readonly TimeSpan CrowdDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryDelay = LockCycle.LongWait / 2;
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -23,6 +25,7 @@ internal sealed class WaitNote
     private readonly Contender _waiter;
     private readonly string _list;
     private readonly ITimer _timer;
+    private volatile string? _firstAtPostponement;
     private volatile bool _isPostponed;
     private volatile bool _hasEnded;
 
@@ -48,10 +51,10 @@ internal sealed class WaitNote
             return null;
 
         var note = new WaitNote(context, waiter, list);
-        if (arrival.View is not null || (queue.Kind.BlocksItself && waiter.Waiter?.Predecessor is not null))
+        if (!WaitReports.IsCrowded(waiter) && (arrival.View is not null || (queue.Kind.BlocksItself && waiter.Waiter?.Predecessor is not null)))
             _ = note.WriteAsync(isNew: true);
         else
-            note.Postpone(UnknownPositionDelay);
+            note.Postpone(WaitReports.IsCrowded(waiter) ? CrowdDelay : UnknownPositionDelay);
         return note;
     }
 
@@ -97,9 +100,10 @@ internal sealed class WaitNote
         await _turn.WaitAsync();
         try
         {
-            if (!_notes.TryAdd(this))
+            bool isRush = WaitReports.IsInRush(_waiter, _firstAtPostponement);
+            if (isRush || !_notes.TryAdd(this))
             {
-                Postpone(RetryDelay);
+                Postpone(isRush ? CrowdDelay : RetryDelay);
                 return;
             }
 
@@ -146,7 +150,7 @@ internal sealed class WaitNote
     // A disposed timer ignores the change.
     private void Postpone(TimeSpan delay)
     {
-        _isPostponed = true;
+        (_isPostponed, _firstAtPostponement) = (true, _waiter.Waiter?.Queue.First);
         _timer.Change(delay, Timeout.InfiniteTimeSpan);
     }
 }

@@ -14,9 +14,10 @@ internal struct WaitReports(RecipeContext context, ContenderQueue queue, Contend
     private string? _holder;
     private bool _hasTimedOut;
 
-    /// <summary>A crowded lock that keeps changing hands explains a timeout, and a search would only keep it from the next waiter.</summary>
-    private readonly bool IsInRush =>
-        waiter.Waiter?.Queue is { Users: > SearchBudget.MaxCallers } local && _firstAtEntry is not null && local.First != _firstAtEntry;
+    public static bool IsCrowded(Contender waiter) => waiter.Waiter?.Queue.Users > SearchBudget.MaxCallers;
+
+    /// <summary>A crowded lock that keeps changing hands explains a wait, and a search would only keep it from the next waiter.</summary>
+    public static bool IsInRush(Contender waiter, string? firstBefore) => IsCrowded(waiter) && firstBefore is not null && waiter.Waiter!.Queue.First != firstBefore;
 
     /// <summary>Begins the reports when the contender has entered the queue. Call <see cref="End"/> even if this method throws.</summary>
     public void Start(QueueArrival arrival, string recipe, ContenderIdentity identity)
@@ -35,7 +36,7 @@ internal struct WaitReports(RecipeContext context, ContenderQueue queue, Contend
     {
         // This method is not async, because it would then change a copy of the struct.
         _hasTimedOut = true;
-        return call is { Ticket: { } ticket, Limit.Length.Ticks: > 0 } && !IsInRush ? SearchAsync(ticket, cancellationToken) : Task.CompletedTask;
+        return call is { Ticket: { } ticket, Limit.Length.Ticks: > 0 } && !IsInRush(waiter, _firstAtEntry) ? SearchAsync(ticket, cancellationToken) : Task.CompletedTask;
     }
 
     /// <summary>Ends the reports when the contender holds, or has begun to leave the queue.</summary>

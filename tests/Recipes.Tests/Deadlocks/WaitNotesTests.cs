@@ -71,6 +71,27 @@ public sealed class WaitNotesTests : LockCallers
     }
 
     [Fact]
+    public async Task A_waiter_in_a_crowd_names_its_locks_only_once_the_lock_stops_changing_hands()
+    {
+        TimeSpan delay = TimeSpan.FromMilliseconds(500);
+        IDistributedLockHandle first = await HoldElsewhereAsync(One, "busy");
+        Task<IDistributedLockHandle>[] crowd = [.. Enumerable.Range(0, SearchBudget.MaxCallers).Select(_ => HoldElsewhereAsync(One, "busy"))];
+        await Clock.WaitForTimerAsync(FiveSeconds, crowd.Length);
+        Task nested = NestAsync(One, "own", "busy", timeout: null);
+        await Clock.WaitForTimerAsync(FiveSeconds, crowd.Length + 1);
+
+        await first.DisposeAsync();
+        await Task.WhenAny(crowd).WaitAsync(Hang.Limit);
+        Clock.Advance(delay);
+        await Log.Client.ExistsAsync("/");
+        Assert.DoesNotContain(OpCode.SetData, Log.Requests);
+
+        await Clock.AdvanceToTimerAsync(delay);
+        await UntilNotedAsync("busy");
+        Assert.False(nested.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_long_label_and_many_long_names_add_at_most_a_kilobyte()
     {
         await QueueAsync("inner", "holder");
