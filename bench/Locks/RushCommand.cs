@@ -145,6 +145,7 @@ internal static class RushCommand
     {
         string name = $"/locks/{Guid.NewGuid():N}";
         TimeSpan from = callers == Few ? RetryPause : Wait;
+        GC.Collect();
         var clock = Stopwatch.StartNew();
         Task<(int Grants, double LongestMs)> other = CallAsync(() => unrelated(clients[0], name + "-other", Wait), holdMs: 50);
         (int Grants, double LongestMs)[] results = await Task.WhenAll(Enumerable.Range(0, callers).Select(i => Task.Run(async () =>
