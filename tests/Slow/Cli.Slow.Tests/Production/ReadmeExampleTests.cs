@@ -39,7 +39,7 @@ public abstract class ReadmeExampleTests(ReadmePrograms programs) : IAsyncLifeti
     [Theory]
     [InlineData("Production")]
     [InlineData("Development")]
-    public async Task The_first_example_answers_503_in_an_outage_that_begins_during_or_before_its_work(string environment)
+    public async Task The_lock_example_answers_503_in_an_outage_that_begins_during_or_before_its_work(string environment)
     {
         // The session is shorter than the example's one second of work, so the outage costs the lock.
         Uri address = await StartAsync(

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Production;
 
-/// <summary>The README's examples and three that it links to, as web projects outside the checkout that use freshly packed packages.</summary>
+/// <summary>The README's examples and four that it links to, as web projects outside the checkout that use freshly packed packages.</summary>
 public class ReadmePrograms : IAsyncLifetime
 {
     private const string Usings = "using Coordination.Recipes;\n";
@@ -63,14 +63,15 @@ public class ReadmePrograms : IAsyncLifetime
         string[] configuration = ExamplesOn(RepositoryRoot.Combine("docs/recipes/configuration.md"));
         return
         [
+            // The page's work takes long enough for a person to send a second request.
+            ExamplesOn(RepositoryRoot.Combine("docs/getting-started.md"))[0].Replace("FromSeconds(15)", "FromSeconds(1)", StringComparison.Ordinal),
             readme[0],
-            Usings + readme[1],
 
             // The page's second example is the Rx subscription, which belongs before the end of the program.
             configuration[0].Replace("app.Run();", configuration[1] + "app.Run();", StringComparison.Ordinal),
             ExamplesOn(RepositoryRoot.Combine("docs/recipes/leadership.md"))[0],
             ExamplesOn(RepositoryRoot.Combine("docs/recipes/discovery.md"))[0],
-            .. readme.Skip(2).Select(static program => Usings + program),
+            .. readme.Skip(1).Select(static program => Usings + program),
         ];
     }
 
