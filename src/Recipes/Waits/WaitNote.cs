@@ -15,23 +15,21 @@ internal sealed class WaitNote
     /// <summary>A caller whose position is not known yet counts as waiting after this time.</summary>
     private static readonly TimeSpan UnknownPositionDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long a crowded lock must keep its holder before notes are written. They would slow a rush, which is no deadlock.</summary>
-    private static readonly TimeSpan CrowdDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RushDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryDelay = LockCycle.LongWait / 2;
 
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly ICoordinationClient _client;
+    private readonly RecipeContext _context;
     private readonly WaitNotes _notes;
     private readonly Contender _waiter;
     private readonly string _list;
     private readonly ITimer _timer;
-    private volatile string? _firstAtPostponement;
     private volatile bool _isPostponed;
     private volatile bool _hasEnded;
 
     private WaitNote(RecipeContext context, Contender waiter, string list)
     {
-        (_client, _notes, _waiter, _list) = (context.Client, PerClient<WaitNotes>.Of(context), waiter, list);
+        (_context, _notes, _waiter, _list) = (context, PerClient<WaitNotes>.Of(context), waiter, list);
         _timer = context.Time.CreateTimer(
             static note => _ = ((WaitNote)note!).WriteAsync(isNew: false), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -51,10 +49,10 @@ internal sealed class WaitNote
             return null;
 
         var note = new WaitNote(context, waiter, list);
-        if (!WaitReports.IsCrowded(waiter) && (arrival.View is not null || (queue.Kind.BlocksItself && waiter.Waiter?.Predecessor is not null)))
+        if (arrival.View is not null || (queue.Kind.BlocksItself && waiter.Waiter?.Predecessor is not null))
             _ = note.WriteAsync(isNew: true);
         else
-            note.Postpone(WaitReports.IsCrowded(waiter) ? CrowdDelay : UnknownPositionDelay);
+            note.Postpone(UnknownPositionDelay);
         return note;
     }
 
@@ -100,10 +98,10 @@ internal sealed class WaitNote
         await _turn.WaitAsync();
         try
         {
-            bool isRush = WaitReports.IsInRush(_waiter, _firstAtPostponement);
-            if (isRush || !_notes.TryAdd(this))
+            TimeSpan? rushLeft = RushDelay - _waiter.Waiter?.Queue.SinceCrowdMoved(_context.Time);
+            if (rushLeft > TimeSpan.Zero || !_notes.TryAdd(this))
             {
-                Postpone(isRush ? CrowdDelay : RetryDelay);
+                Postpone(rushLeft > TimeSpan.Zero ? rushLeft.Value : RetryDelay);
                 return;
             }
 
@@ -129,7 +127,7 @@ internal sealed class WaitNote
     private async Task RewriteAsync(Func<string, string> change)
     {
         // A name without a UUID can belong to another contender by now.
-        while (await _client.TryGetAsync(_waiter.Path) is { } znode && znode.Stat.Czxid == _waiter.Czxid)
+        while (await _context.Client.TryGetAsync(_waiter.Path) is { } znode && znode.Stat.Czxid == _waiter.Czxid)
         {
             string data = Encoding.UTF8.GetString(znode.Data.Span);
             string changed = change(data);
@@ -141,16 +139,16 @@ internal sealed class WaitNote
     /// <summary>Writes only in the waiter's session, because its path can be reused afterward.</summary>
     private async Task<bool> TrySetAsync(string data, int version)
     {
-        SessionInfo session = _client.Session;
+        SessionInfo session = _context.Client.Session;
         return session.Id == _waiter.Owner
-            ? await _client.TrySetAsync(_waiter.Path, Encoding.UTF8.GetBytes(data), version, session.Lost) is not null
+            ? await _context.Client.TrySetAsync(_waiter.Path, Encoding.UTF8.GetBytes(data), version, session.Lost) is not null
             : throw new OperationCanceledException();
     }
 
     // A disposed timer ignores the change.
     private void Postpone(TimeSpan delay)
     {
-        (_isPostponed, _firstAtPostponement) = (true, _waiter.Waiter?.Queue.First);
+        _isPostponed = true;
         _timer.Change(delay, Timeout.InfiniteTimeSpan);
     }
 }

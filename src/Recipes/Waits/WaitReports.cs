@@ -8,25 +8,20 @@ internal struct WaitReports(RecipeContext context, ContenderQueue queue, Contend
 {
     private WaitNote? _note;
     private LongWaitWatch? _watch;
-    private string? _firstAtEntry;
 
     // The name of a holder that is to blame if it is still there after the timeout.
     private string? _holder;
     private bool _hasTimedOut;
 
-    public static bool IsCrowded(Contender waiter) => waiter.Waiter?.Queue.Users > SearchBudget.MaxCallers;
-
-    /// <summary>A crowded lock that keeps changing hands explains a wait, and a search would only keep it from the next waiter.</summary>
-    public static bool IsInRush(Contender waiter, string? firstBefore) => IsCrowded(waiter) && firstBefore is not null && waiter.Waiter!.Queue.First != firstBefore;
+    /// <summary>A crowded lock that keeps changing hands explains a timeout, and a search would only keep it from the next waiter.</summary>
+    private readonly bool IsInRush => waiter.Waiter?.Queue.SinceCrowdMoved(context.Time) <= call.Limit.Length;
 
     /// <summary>Begins the reports when the contender has entered the queue. Call <see cref="End"/> even if this method throws.</summary>
     public void Start(QueueArrival arrival, string recipe, ContenderIdentity identity)
     {
-        _firstAtEntry = waiter.Waiter?.Queue.First;
-
         // The holder of a semaphore's entry lock is only another waiter.
         if (recipe != RecipeNames.SemaphoreEntryLock && call.Limit.IsEarly)
-            _holder = arrival.View?.First ?? _firstAtEntry;
+            _holder = arrival.View?.First ?? waiter.Waiter?.Queue.First;
         _note = identity.NamesWork ? WaitNote.Start(context, queue, arrival, call.Limit) : null;
         _watch = LongWaitWatch.Start(context, queue, arrival, _note, call.Limit.Length);
     }
@@ -36,7 +31,7 @@ internal struct WaitReports(RecipeContext context, ContenderQueue queue, Contend
     {
         // This method is not async, because it would then change a copy of the struct.
         _hasTimedOut = true;
-        return call is { Ticket: { } ticket, Limit.Length.Ticks: > 0 } && !IsInRush(waiter, _firstAtEntry) ? SearchAsync(ticket, cancellationToken) : Task.CompletedTask;
+        return call is { Ticket: { } ticket, Limit.Length.Ticks: > 0 } && !IsInRush ? SearchAsync(ticket, cancellationToken) : Task.CompletedTask;
     }
 
     /// <summary>Ends the reports when the contender holds, or has begun to leave the queue.</summary>

@@ -14,6 +14,8 @@ public sealed class WaitNotesTests : LockCallers
 {
     private const string Endpoint = " _c_handler=POST%20/pay";
 
+    private static readonly TimeSpan RushDelay = TimeSpan.FromMilliseconds(500);
+
     private static string Plain => $"{Me} application=Coordination.Recipes.Tests";
 
     private static int LabeledBytes => Plain.Length + Endpoint.Length;
@@ -73,20 +75,36 @@ public sealed class WaitNotesTests : LockCallers
     [Fact]
     public async Task A_waiter_in_a_crowd_names_its_locks_only_once_the_lock_stops_changing_hands()
     {
-        TimeSpan delay = TimeSpan.FromMilliseconds(500);
-        IDistributedLockHandle first = await HoldElsewhereAsync(One, "busy");
-        Task<IDistributedLockHandle>[] crowd = [.. Enumerable.Range(0, SearchBudget.MaxCallers).Select(_ => HoldElsewhereAsync(One, "busy"))];
-        await Clock.WaitForTimerAsync(FiveSeconds, crowd.Length);
+        List<Task<IDistributedLockHandle>> crowd = await StartCrowdAsync();
+        await HandOverAsync(crowd);
         Task nested = NestAsync(One, "own", "busy", timeout: null);
-        await Clock.WaitForTimerAsync(FiveSeconds, crowd.Length + 1);
+        await Clock.WaitForTimerAsync(RushDelay);
 
-        await first.DisposeAsync();
-        await Task.WhenAny(crowd).WaitAsync(Hang.Limit);
-        Clock.Advance(delay);
+        Clock.Advance(RushDelay / 2);
+        await HandOverAsync(crowd);
+        Clock.Advance(RushDelay / 2);
         await Log.Client.ExistsAsync("/");
         Assert.DoesNotContain(OpCode.SetData, Log.Requests);
 
-        await Clock.AdvanceToTimerAsync(delay);
+        await Clock.AdvanceToTimerAsync(RushDelay / 2);
+        await UntilNotedAsync("busy");
+        Assert.False(nested.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_waiter_that_joins_a_stalled_crowd_names_its_locks_at_once(bool hasChangedHands)
+    {
+        List<Task<IDistributedLockHandle>> crowd = await StartCrowdAsync();
+        if (hasChangedHands)
+        {
+            await HandOverAsync(crowd);
+            Clock.Advance(RushDelay);
+        }
+
+        Task nested = NestAsync(One, "own", "busy", timeout: null);
+
         await UntilNotedAsync("busy");
         Assert.False(nested.IsCompleted);
     }
@@ -282,6 +300,14 @@ public sealed class WaitNotesTests : LockCallers
     private static ValueTask<EmbeddedServer> StartEnforcingAsync() =>
         FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
 
+    private static async Task HandOverAsync(List<Task<IDistributedLockHandle>> crowd)
+    {
+        Task<IDistributedLockHandle> holder = crowd.Single(static call => call.IsCompleted);
+        crowd.Remove(holder);
+        await (await holder).DisposeAsync();
+        await Task.WhenAny(crowd).WaitAsync(Hang.Limit);
+    }
+
     private static async Task SetQuotaAsync(CoordinationClient admin, int bytes)
     {
         await admin.CreateOrSetAsync("/zookeeper/quota/locks/zookeeper_limits", Invariant($"count=-1,bytes=-1=;byteHardLimit={bytes}"));
@@ -303,6 +329,17 @@ public sealed class WaitNotesTests : LockCallers
             Log.Proxy.CutAll();
         Log.Proxy.Heal();
         return call;
+    }
+
+    /// <summary>Queues enough callers of one client for the lock <c>busy</c> that a crowd remains after two handovers.</summary>
+    private async Task<List<Task<IDistributedLockHandle>>> StartCrowdAsync()
+    {
+        const int Waiters = 70;
+        List<Task<IDistributedLockHandle>> crowd = [HoldElsewhereAsync(One, "busy")];
+        await crowd[0].WaitAsync(Hang.Limit);
+        crowd.AddRange(Enumerable.Range(0, Waiters).Select(_ => HoldElsewhereAsync(One, "busy")));
+        await Clock.WaitForTimerAsync(FiveSeconds, Waiters);
+        return crowd;
     }
 
     private async Task<string> DataOfAsync(ZnodePath path) => (await Log.Other.TryGetAsync(path))!.ReadText();

@@ -97,10 +97,10 @@ internal sealed class LocalWaiter
     /// <summary>
     /// Records that nothing blocks this contender. A reader also leaves the local queue, so that the next reader can proceed.
     /// </summary>
-    public void ReachedFront()
+    public void ReachedFront(TimeProvider time)
     {
         if (!Contender!.Name.SequenceEqual(Queue.First))
-            Queue.First = Contender.Path.Name;
+            Queue.SawFirst(Contender.Path.Name, time);
         if (!Queue.Kind.BlocksItself)
             Leave();
     }
