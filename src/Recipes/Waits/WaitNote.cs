@@ -94,7 +94,6 @@ internal sealed class WaitNote
     /// <param name="isNew">Whether the znode has just been created, so that it need not be read first.</param>
     private async Task WriteAsync(bool isNew)
     {
-        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         await _turn.WaitAsync();
         try
         {
@@ -107,6 +106,7 @@ internal sealed class WaitNote
 
             // Data that has been replaced, as by Curator's release request, no longer describes the waiter.
             string own = Encoding.UTF8.GetString(_waiter.Data.Span);
+            using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
             if (!isNew || !await TrySetAsync(HeldLock.AddTo(own, _list), version: 0))
                 await RewriteAsync(data => data.EndsWith(own, StringComparison.Ordinal) ? HeldLock.AddTo(data, _list) : data);
             _isPostponed = false;
