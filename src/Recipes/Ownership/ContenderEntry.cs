@@ -91,7 +91,7 @@ internal readonly struct ContenderEntry(
         if (siblings.Names is not [var only] || !contender.Name.SequenceEqual(only))
             return queue.Observer.Read(siblings, contender, reader: null);
 
-        waiter?.Queue.SawFirst(only, context.Time);
+        waiter?.Queue.First = only;
         return new(new(IsPresent: true, Ahead: 0, Nearest: null), only, siblings.Stat.Pzxid, Unverified: []);
     }
 }

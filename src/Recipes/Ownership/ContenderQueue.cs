@@ -82,7 +82,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
                     case WaitOutcome.First:
                         if (RejectsIncompatible)
                             await RejectIncompatibleAsync(cancellationToken);
-                        contender.Waiter?.ReachedFront(context.Time);
+                        contender.Waiter?.ReachedFront();
                         return await StillExistsAsync(contender, cancellationToken) ? WaitOutcome.First : WaitOutcome.Gone;
                 }
 

@@ -15,11 +15,10 @@ internal sealed class WaitNote
     /// <summary>A caller whose position is not known yet counts as waiting after this time.</summary>
     private static readonly TimeSpan UnknownPositionDelay = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan RushDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryDelay = LockCycle.LongWait / 2;
 
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly RecipeContext _context;
+    private readonly ICoordinationClient _client;
     private readonly WaitNotes _notes;
     private readonly Contender _waiter;
     private readonly string _list;
@@ -29,7 +28,7 @@ internal sealed class WaitNote
 
     private WaitNote(RecipeContext context, Contender waiter, string list)
     {
-        (_context, _notes, _waiter, _list) = (context, PerClient<WaitNotes>.Of(context), waiter, list);
+        (_client, _notes, _waiter, _list) = (context.Client, PerClient<WaitNotes>.Of(context), waiter, list);
         _timer = context.Time.CreateTimer(
             static note => _ = ((WaitNote)note!).WriteAsync(isNew: false), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -49,7 +48,9 @@ internal sealed class WaitNote
             return null;
 
         var note = new WaitNote(context, waiter, list);
-        if (arrival.View is not null || (queue.Kind.BlocksItself && waiter.Waiter?.Predecessor is not null))
+        if (waiter.Waiter?.Queue.IsFlooded == true)
+            note.Postpone(RetryDelay);
+        else if (arrival.View is not null || (queue.Kind.BlocksItself && waiter.Waiter?.Predecessor is not null))
             _ = note.WriteAsync(isNew: true);
         else
             note.Postpone(UnknownPositionDelay);
@@ -94,19 +95,18 @@ internal sealed class WaitNote
     /// <param name="isNew">Whether the znode has just been created, so that it need not be read first.</param>
     private async Task WriteAsync(bool isNew)
     {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         await _turn.WaitAsync();
         try
         {
-            TimeSpan? rushLeft = RushDelay - _waiter.Waiter?.Queue.SinceCrowdMoved(_context.Time);
-            if (rushLeft > TimeSpan.Zero || !_notes.TryAdd(this))
+            if (!_notes.TryAdd(this))
             {
-                Postpone(rushLeft > TimeSpan.Zero ? rushLeft.Value : RetryDelay);
+                Postpone(RetryDelay);
                 return;
             }
 
             // Data that has been replaced, as by Curator's release request, no longer describes the waiter.
             string own = Encoding.UTF8.GetString(_waiter.Data.Span);
-            using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
             if (!isNew || !await TrySetAsync(HeldLock.AddTo(own, _list), version: 0))
                 await RewriteAsync(data => data.EndsWith(own, StringComparison.Ordinal) ? HeldLock.AddTo(data, _list) : data);
             _isPostponed = false;
@@ -127,7 +127,7 @@ internal sealed class WaitNote
     private async Task RewriteAsync(Func<string, string> change)
     {
         // A name without a UUID can belong to another contender by now.
-        while (await _context.Client.TryGetAsync(_waiter.Path) is { } znode && znode.Stat.Czxid == _waiter.Czxid)
+        while (await _client.TryGetAsync(_waiter.Path) is { } znode && znode.Stat.Czxid == _waiter.Czxid)
         {
             string data = Encoding.UTF8.GetString(znode.Data.Span);
             string changed = change(data);
@@ -139,9 +139,9 @@ internal sealed class WaitNote
     /// <summary>Writes only in the waiter's session, because its path can be reused afterward.</summary>
     private async Task<bool> TrySetAsync(string data, int version)
     {
-        SessionInfo session = _context.Client.Session;
+        SessionInfo session = _client.Session;
         return session.Id == _waiter.Owner
-            ? await _context.Client.TrySetAsync(_waiter.Path, Encoding.UTF8.GetBytes(data), version, session.Lost) is not null
+            ? await _client.TrySetAsync(_waiter.Path, Encoding.UTF8.GetBytes(data), version, session.Lost) is not null
             : throw new OperationCanceledException();
     }
 

@@ -8,20 +8,24 @@ internal struct WaitReports(RecipeContext context, ContenderQueue queue, Contend
 {
     private WaitNote? _note;
     private LongWaitWatch? _watch;
+    private string? _firstAtEntry;
 
     // The name of a holder that is to blame if it is still there after the timeout.
     private string? _holder;
     private bool _hasTimedOut;
 
     /// <summary>A crowded lock that keeps changing hands explains a timeout, and a search would only keep it from the next waiter.</summary>
-    private readonly bool IsInRush => waiter.Waiter?.Queue.SinceCrowdMoved(context.Time) <= call.Limit.Length;
+    private readonly bool IsInRush =>
+        waiter.Waiter?.Queue is { Users: > SearchBudget.MaxCallers } local && _firstAtEntry is not null && local.First != _firstAtEntry;
 
     /// <summary>Begins the reports when the contender has entered the queue. Call <see cref="End"/> even if this method throws.</summary>
     public void Start(QueueArrival arrival, string recipe, ContenderIdentity identity)
     {
+        _firstAtEntry = waiter.Waiter?.Queue.First;
+
         // The holder of a semaphore's entry lock is only another waiter.
         if (recipe != RecipeNames.SemaphoreEntryLock && call.Limit.IsEarly)
-            _holder = arrival.View?.First ?? waiter.Waiter?.Queue.First;
+            _holder = arrival.View?.First ?? _firstAtEntry;
         _note = identity.NamesWork ? WaitNote.Start(context, queue, arrival, call.Limit) : null;
         _watch = LongWaitWatch.Start(context, queue, arrival, _note, call.Limit.Length);
     }

@@ -14,8 +14,6 @@ public sealed class WaitNotesTests : LockCallers
 {
     private const string Endpoint = " _c_handler=POST%20/pay";
 
-    private static readonly TimeSpan RushDelay = TimeSpan.FromMilliseconds(500);
-
     private static string Plain => $"{Me} application=Coordination.Recipes.Tests";
 
     private static int LabeledBytes => Plain.Length + Endpoint.Length;
@@ -73,37 +71,35 @@ public sealed class WaitNotesTests : LockCallers
     }
 
     [Fact]
-    public async Task A_waiter_in_a_crowd_names_its_locks_only_once_the_lock_stops_changing_hands()
+    public async Task Most_waiters_of_a_flood_name_their_locks_only_after_five_seconds()
     {
-        List<Task<IDistributedLockHandle>> crowd = await StartCrowdAsync();
-        await HandOverAsync(crowd);
-        Task nested = NestAsync(One, "own", "busy", timeout: null);
-        await Clock.WaitForTimerAsync(RushDelay);
+        const int Callers = 300;
+        const int Postponed = 200;
+        await QueueAsync("busy", "holder");
+        await using IDistributedLockHandle outer = await One.CreateLock("a").AcquireAsync();
+        Log.Proxy.BlackHole(FrameDirection.ToClient);
+        Task[] flood = [.. Enumerable.Range(0, Callers).Select(_ => RequestAsync(One, "busy"))];
+        await UntilQueuedAsync("busy", Callers + 1);
 
-        Clock.Advance(RushDelay / 2);
-        await HandOverAsync(crowd);
-        Clock.Advance(RushDelay / 2);
+        Log.Proxy.Heal();
+        await Clock.WaitForTimerAsync(FiveSeconds, Callers);
         await Log.Client.ExistsAsync("/");
-        Assert.DoesNotContain(OpCode.SetData, Log.Requests);
+        Assert.InRange(Log.Requests.Count(static type => type == OpCode.SetData), 1, Callers - Postponed);
 
-        await Clock.AdvanceToTimerAsync(RushDelay / 2);
-        await UntilNotedAsync("busy");
-        Assert.False(nested.IsCompleted);
+        // Each caller has a timer for the report of a long wait, and each postponed note has another.
+        await Clock.AdvanceToTimerAsync(FiveSeconds, Callers + Postponed);
+        await UntilNotedAsync("busy", Postponed);
+        Assert.DoesNotContain(flood, static call => call.IsCompleted);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_waiter_that_joins_a_stalled_crowd_names_its_locks_at_once(bool hasChangedHands)
+    [Fact]
+    public async Task A_waiter_that_joins_a_long_queue_alone_names_its_locks_at_once()
     {
-        List<Task<IDistributedLockHandle>> crowd = await StartCrowdAsync();
-        if (hasChangedHands)
-        {
-            await HandOverAsync(crowd);
-            Clock.Advance(RushDelay);
-        }
+        await QueueAsync("busy", "holder");
+        Task[] crowd = [.. Enumerable.Range(0, 300).Select(_ => HoldElsewhereAsync(One, "busy"))];
+        await Clock.WaitForTimerAsync(FiveSeconds, crowd.Length);
 
-        Task nested = NestAsync(One, "own", "busy", timeout: null);
+        Task nested = NestAsync(One, "a", "busy", timeout: null);
 
         await UntilNotedAsync("busy");
         Assert.False(nested.IsCompleted);
@@ -300,14 +296,6 @@ public sealed class WaitNotesTests : LockCallers
     private static ValueTask<EmbeddedServer> StartEnforcingAsync() =>
         FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
 
-    private static async Task HandOverAsync(List<Task<IDistributedLockHandle>> crowd)
-    {
-        Task<IDistributedLockHandle> holder = crowd.Single(static call => call.IsCompleted);
-        crowd.Remove(holder);
-        await (await holder).DisposeAsync();
-        await Task.WhenAny(crowd).WaitAsync(Hang.Limit);
-    }
-
     private static async Task SetQuotaAsync(CoordinationClient admin, int bytes)
     {
         await admin.CreateOrSetAsync("/zookeeper/quota/locks/zookeeper_limits", Invariant($"count=-1,bytes=-1=;byteHardLimit={bytes}"));
@@ -329,17 +317,6 @@ public sealed class WaitNotesTests : LockCallers
             Log.Proxy.CutAll();
         Log.Proxy.Heal();
         return call;
-    }
-
-    /// <summary>Queues enough callers of one client for the lock <c>busy</c> that a crowd remains after two handovers.</summary>
-    private async Task<List<Task<IDistributedLockHandle>>> StartCrowdAsync()
-    {
-        const int Waiters = 70;
-        List<Task<IDistributedLockHandle>> crowd = [HoldElsewhereAsync(One, "busy")];
-        await crowd[0].WaitAsync(Hang.Limit);
-        crowd.AddRange(Enumerable.Range(0, Waiters).Select(_ => HoldElsewhereAsync(One, "busy")));
-        await Clock.WaitForTimerAsync(FiveSeconds, Waiters);
-        return crowd;
     }
 
     private async Task<string> DataOfAsync(ZnodePath path) => (await Log.Other.TryGetAsync(path))!.ReadText();

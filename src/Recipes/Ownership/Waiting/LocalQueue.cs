@@ -8,8 +8,6 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
 {
-    private const int MostWithoutCrowd = 64;
-
     // Also the lock for the queue's state. Every lock name has a queue, so a separate object would add to the cost of each.
     private readonly LinkedList<LocalWaiter> _waiters = new();
     private RushPlan? _rush;
@@ -18,8 +16,8 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     private Task<int?>? _check;
     private int _listings;
     private long _clock;
-    private long _movedAt;
     private volatile int _users;
+    private volatile string? _first;
 
     public ZnodePath Path => path;
 
@@ -52,13 +50,11 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
     public bool IsShared => Users > 1;
 
-    /// <summary>The name of the contender that was last seen at the front. It is used only to explain waits.</summary>
-    public string? First { get; private set; }
+    /// <summary>Whether the queue is long and many more callers are entering it. A deadlock search reads only the ends of such a queue.</summary>
+    public bool IsFlooded => Joined is > 64 and int joined && Users - joined > 8;
 
-    public void SawFirst(string? name, TimeProvider time) => (First, _movedAt) = (name, First is null || First == name ? _movedAt : time.GetTimestamp());
-
-    /// <summary>Returns how long ago a crowded lock changed hands, or null. Such a rush is no deadlock, and notes and searches would slow it.</summary>
-    public TimeSpan? SinceCrowdMoved(TimeProvider time) => Users > MostWithoutCrowd && _movedAt != 0 ? time.GetElapsedTime(_movedAt) : null;
+    /// <summary>The name of the contender that was last seen at the front. It is used only for traces and logs.</summary>
+    public string? First { get => _first; set => _first = value; }
 
     /// <summary>Adds a waiter whose znode exists, and returns its <see cref="LocalWaiter.JoinedAt"/>.</summary>
     public long Add(LinkedListNode<LocalWaiter> node, long czxid)

@@ -97,10 +97,10 @@ internal sealed class LocalWaiter
     /// <summary>
     /// Records that nothing blocks this contender. A reader also leaves the local queue, so that the next reader can proceed.
     /// </summary>
-    public void ReachedFront(TimeProvider time)
+    public void ReachedFront()
     {
         if (!Contender!.Name.SequenceEqual(Queue.First))
-            Queue.SawFirst(Contender.Path.Name, time);
+            Queue.First = Contender.Path.Name;
         if (!Queue.Kind.BlocksItself)
             Leave();
     }

@@ -63,7 +63,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
         string? first = queue.First;
         if (contender.Waiter is { Queue: var local })
         {
-            local.SawFirst(first, context.Time);
+            local.First = first;
             if (stamp > 0 && local.IsShared)
                 local.Share(SharedListing.TryCreate(queue, kind, rules.DowngradeBlocks(kind), stamp));
         }
