@@ -44,5 +44,6 @@ internal static class CoverageProbes
         "snapshot-stopped-coming",
         "DigestsDisagree", "Diverged", "HistoryElsewhere", "LeaderRefused", "LearnerRefused", "QuarantineFull", "VoteRefused",
         "history-unreadable", "stopped-by-damage", "AwaitsHistories",
+        "forwarded-parent-created", "forwarded-parent-failed",
     ];
 }

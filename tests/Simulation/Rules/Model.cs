@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Coordination.Protocol;
 using Coordination.Server.Operations;
 using Coordination.Simulation.Clients;
@@ -18,13 +19,21 @@ internal sealed class Model(SimulatedCluster cluster)
     // The last applied request of each session.
     private readonly Dictionary<long, Request> _latest = [];
 
+    // The queue entries of each session.
+    private readonly Dictionary<long, List<Request>> _entries = [];
+
     public ModelTree Tree { get; } = new(cluster.Plan.Features, cluster.Probes);
 
     /// <summary>The highest zxid that any client has seen in a response.</summary>
     public long LastSeenZxid { get; set; }
 
     /// <summary>Records a write before its client sends it.</summary>
-    public void Register(Request request) => _requests.Add((request.Session, request.Xid), request);
+    public void Register(Request request)
+    {
+        _requests.Add((request.Session, request.Xid), request);
+        if (request.Entry is not null)
+            (CollectionsMarshal.GetValueRefOrAddDefault(_entries, request.Session, out _) ??= []).Add(request);
+    }
 
     /// <summary>The time at which a client sent the write; null if no client sent it.</summary>
     public long? SentAt((long Session, int Xid) request) => _requests.GetValueOrDefault(request)?.SentAt;
@@ -75,6 +84,9 @@ internal sealed class Model(SimulatedCluster cluster)
                 return;
             case ErrorTransaction { Code: ErrorCode.SessionMoved } when header.Cxid == WellKnownXid.Notification:
                 cluster.Probes.Hit("session-moved");
+                return;
+            case ErrorTransaction or CreateTransaction when header.Cxid == QueueEntry.Xid:
+                ApplyForwardedParent(transaction);
                 return;
         }
 
@@ -157,6 +169,35 @@ internal sealed class Model(SimulatedCluster cluster)
         if (transaction.Record is MultiTransaction)
             cluster.Probes.Hit("entry-created-parents");
     }
+
+    /// <summary>Applies the create of a parent that a follower sends ahead of an entry, because its leader lacks the extension.</summary>
+    private void ApplyForwardedParent(in Transaction transaction)
+    {
+        TransactionHeader header = transaction.Header;
+        Request[] inFlight = [.. (_entries.GetValueOrDefault(header.SessionId) ?? []).Where(static entry => entry.Zxid == 0)];
+        if (inFlight.Length == 0 || cluster.Plan.Kinds.AreAllCurrent)
+            throw new ViolationException("D1", $"{header.Zxid} of session 0x{header.SessionId:x} is for a parent that no entry needs");
+
+        // An error does not name its path, and no client receives it.
+        if (transaction.Record is not CreateTransaction create)
+        {
+            cluster.Probes.Hit("forwarded-parent-failed");
+            return;
+        }
+
+        if (Session(header.SessionId) is not { ClosedBy: 0 })
+            throw new ViolationException("N2", $"{header.Zxid} is a write of session 0x{header.SessionId:x}, which has ended");
+        if (create.Type != OpCode.CreateContainer || !Array.Exists(inFlight, entry => NamesParent(entry, create.Path)))
+            throw new ViolationException("D1", $"{header.Zxid} creates {create.Path}, which is not a container that an entry in flight names");
+        Tree.Quotas?.Begin(header.Zxid.Value, create);
+        Outcome outcome = Tree.Create(header.Zxid.Value, header.Time, header.SessionId, create.Path, [], CreateMode.Container, part: 0);
+        if (outcome.Error != ErrorCode.Ok)
+            throw new ViolationException("D1", $"{header.Zxid} creates {create.Path}, which should fail with {outcome.Error}");
+        cluster.Probes.Hit("forwarded-parent-created");
+    }
+
+    private static bool NamesParent(Request entry, string path) =>
+        entry.Path.StartsWith(path + "/", StringComparison.Ordinal) && entry.Path.Count('/') - path.Count('/') <= entry.Entry!.Value.Parents;
 
     private void TakeBack(Request request, int refusedPart)
     {

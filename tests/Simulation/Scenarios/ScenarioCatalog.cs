@@ -62,6 +62,7 @@ internal static class ScenarioCatalog
         ServiceScenarios.LastNumber,
         ServiceScenarios.FailedSyncs,
         ServiceScenarios.Quotas,
+        ServiceScenarios.LateEntries,
         ServiceScenarios.PausedDuringFinalChecks,
         SessionScenarios.FullSessions,
         SessionScenarios.SlowWatchers,

@@ -246,6 +246,39 @@ internal static class ServiceScenarios
     };
 
     /// <summary>
+    /// Fails if the parents that a follower creates for a late queue entry disturb its session's requests. In every other round, the Apache
+    /// leader crashes while those creates are in flight.
+    /// </summary>
+    public static readonly Scenario LateEntries = new("Queue entries are in flight when an Apache server takes over", static context =>
+    {
+        context.Cast(0, 4, 1, OperationKind.CreateSequential);
+        context.Begin();
+        for (int round = 0; round < 6; round++)
+        {
+            context.Kill(3);
+            context.UntilAllServe();
+            context.Start(3);
+            context.UntilAllServe();
+            context.Commit(20);
+
+            // With an Apache voter, a transfer is an election, which the highest id wins.
+            context.Cluster.Leader!.RunIteration(static replica => replica.Ensemble!.TransferLeadershipTo(3));
+            context.RequireNextLeader();
+            context.Until("the clients' server serves", () => context.Server(1).IsServing);
+            context.Commit(round % 2 == 0 ? 40 : 1);
+        }
+    })
+    {
+        Adapt = static plan => plan with
+        {
+            ThinkTime = 5_000,
+            Kinds = new MemberKinds { Apache = 1 << 3 },
+            Workload = plan.Workload with { Names = 26, Depth = 10 },
+        },
+        CoverageProbes = ["forwarded-parent-created", "forwarded-parent-failed"],
+    };
+
+    /// <summary>
     /// Fails if the final checks require progress from servers that are still paused. The seed chooses what is paused: the leader, all
     /// servers or all disks.
     /// </summary>
