@@ -22,6 +22,9 @@ internal sealed class Model(SimulatedCluster cluster)
     // The queue entries of each session.
     private readonly Dictionary<long, List<Request>> _entries = [];
 
+    // The last zxid at which a leader refused a forwarded parent of each session.
+    private readonly Dictionary<long, long> _refusedParents = [];
+
     public ModelTree Tree { get; } = new(cluster.Plan.Features, cluster.Probes);
 
     /// <summary>The highest zxid that any client has seen in a response.</summary>
@@ -154,7 +157,8 @@ internal sealed class Model(SimulatedCluster cluster)
         // An error does not show which create a limit has rejected. An Apache leader ignores the record of a request that was resent to it.
         if (transaction.Record is ErrorTransaction { Code: var code } && code switch
         {
-            ErrorCode.NoNode => Tree.Quotas is not null || cluster.Rules.Memory is not null || !cluster.Plan.Kinds.AreAllCurrent,
+            ErrorCode.NoNode => Tree.Quotas is not null || cluster.Rules.Memory is not null
+                || (!cluster.Plan.Kinds.AreAllCurrent && MayLackForwardedParents(request)),
             ErrorCode.QuotaExceeded => Tree.Quotas is not null,
             _ => false,
         })
@@ -181,6 +185,8 @@ internal sealed class Model(SimulatedCluster cluster)
         // An error does not name its path, and no client receives it.
         if (transaction.Record is not CreateTransaction create)
         {
+            if (transaction.Record is not ErrorTransaction { Code: ErrorCode.NodeExists or ErrorCode.NoNode })
+                _refusedParents[header.SessionId] = header.Zxid.Value;
             cluster.Probes.Hit("forwarded-parent-failed");
             return;
         }
@@ -194,6 +200,18 @@ internal sealed class Model(SimulatedCluster cluster)
         if (outcome.Error != ErrorCode.Ok)
             throw new ViolationException("D1", $"{header.Zxid} creates {create.Path}, which should fail with {outcome.Error}");
         cluster.Probes.Hit("forwarded-parent-created");
+    }
+
+    /// <summary>Whether a parent can be missing although the follower has sent a create for each one that the entry names.</summary>
+    private bool MayLackForwardedParents(Request entry)
+    {
+        for (string path = ModelTree.ParentOf(entry.Path); path != "/"; path = ModelTree.ParentOf(path))
+        {
+            if (!NamesParent(entry, path) || Tree.History(path).FirstAfter(entry.After, NodeChange.Deleted) != 0)
+                return true;
+        }
+
+        return _refusedParents.GetValueOrDefault(entry.Session) > entry.After;
     }
 
     private static bool NamesParent(Request entry, string path) =>

@@ -246,14 +246,14 @@ internal static class ServiceScenarios
     };
 
     /// <summary>
-    /// Fails if the parents that a follower creates for a late queue entry disturb its session's requests. In every other round, the Apache
-    /// leader crashes while those creates are in flight.
+    /// Fails if a follower does not create the parents of a late queue entry, or if those creates disturb its session's requests. Every other
+    /// Apache leader crashes after one more commit, when some of them may be in flight.
     /// </summary>
     public static readonly Scenario LateEntries = new("Queue entries are in flight when an Apache server takes over", static context =>
     {
         context.Cast(0, 4, 1, OperationKind.CreateSequential);
         context.Begin();
-        for (int round = 0; round < 6; round++)
+        for (int round = 0; round < 7; round++)
         {
             context.Kill(3);
             context.UntilAllServe();
