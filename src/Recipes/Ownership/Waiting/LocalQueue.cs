@@ -50,7 +50,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
     public bool IsShared => Users > 1;
 
-    /// <summary>Whether the queue is long and many more callers are entering it. A deadlock search reads only the ends of such a queue.</summary>
+    /// <summary>Whether the queue is long and many more callers are entering it. Each further write then delays the handovers.</summary>
     public bool IsFlooded => Joined is > 64 and int joined && Users - joined > 8;
 
     /// <summary>The name of the contender that was last seen at the front. It is used only for traces and logs.</summary>
