@@ -9,7 +9,7 @@ WebApplication[] instances = [await StartAsync("red"), await StartAsync("green")
 HostApplicationBuilder caller = Host.CreateEmptyApplicationBuilder(new());
 caller.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
 caller.AddCoordination().AddServiceDiscovery();
-caller.Services.AddHttpClient("colours", static http => http.BaseAddress = new("http://colours")).AddServiceDiscovery();
+caller.Services.AddHttpClient("colours", static http => http.BaseAddress = new("https+http://colours")).AddServiceDiscovery();
 using IHost host = caller.Build();
 HttpClient colours = host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("colours");
 

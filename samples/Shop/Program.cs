@@ -12,7 +12,7 @@ builder.AddCoordination()
     .AddServiceRegistration("shop")
     .AddServiceDiscovery()
     .AddHealthCheck();
-builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("http://shop")).AddServiceDiscovery();
+builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("https+http://shop")).AddServiceDiscovery();
 
 // In development, the sample runs its own server unless one is configured. Instances share locks only if they use the same server.
 string? servers = builder.Configuration.GetConnectionString("Coordination") ?? builder.Configuration["Coordination:ConnectionString"];
@@ -34,7 +34,7 @@ app.MapPut("/vat/{percent}", static async (string percent, IConfigurationWriter 
     return Results.NoContent();
 });
 
-// Calls to http://shop are distributed round-robin over the registered instances.
+// Calls to https+http://shop are distributed round-robin over the registered instances.
 app.MapGet("/port", static (HttpContext context) => context.Connection.LocalPort);
 app.MapGet("/call", static (IHttpClientFactory clients, CancellationToken ct) => clients.CreateClient("shop").GetStringAsync("/port", ct));
 
