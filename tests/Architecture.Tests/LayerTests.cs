@@ -16,6 +16,7 @@ public sealed class LayerTests
 
     [Theory]
     [InlineData("Recipes")]
+    [InlineData("Recipes/Configuration")]
     [InlineData("Cli")]
     [InlineData("Dashboard")]
     public void A_folder_uses_only_lower_layers(string project)

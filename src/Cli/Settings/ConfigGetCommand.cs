@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Coordination.Cli.Applications;
 using Coordination.Recipes;
+using Coordination.Recipes.Doctor;
 using Coordination.Recipes.Inspection;
 using Microsoft.Extensions.Configuration;
 
@@ -15,17 +16,36 @@ internal sealed class ConfigGetCommand : ConfigCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
+    private readonly Option<bool> _instances = new("--instances")
+    {
+        Description = "Show whether each running instance uses the stored value of the key. No value is printed.",
+        Arity = ArgumentArity.Zero,
+    };
+
     public ConfigGetCommand()
         : base(
             "get",
             "Print the value of a key, or list the keys of a section.",
             "coordination config get Prices:Vat --root /config/orders",
-            "coordination config get --root /config/orders --json") => Add(_key);
+            "coordination config get Prices:Vat --instances",
+            "coordination config get --root /config/orders --json")
+    {
+        Add(_key);
+        Add(_instances);
+        Validators.Add(result =>
+        {
+            if (result.GetResult(_instances) is { Implicit: false } && result.GetResult(_key)?.Tokens is not [{ Value.Length: > 0 }])
+                result.AddError("--instances needs a key, such as Prices:Vat.");
+        });
+    }
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         string? key = call.Get(_key);
         SettingStore store = await OpenAsync(call, cancellationToken);
+        if (call.Get(_instances))
+            return await ListInstancesAsync(call, store, key!, cancellationToken);
+
         ConfigurationSnapshot snapshot = SettingStore.RequireValid(await store.ReadAsync(cancellationToken));
         if (snapshot.Znodes.Count == 0)
         {
@@ -57,6 +77,34 @@ internal sealed class ConfigGetCommand : ConfigCommand
             call.Output.Value(Encoding.UTF8.GetBytes(value ?? ""));
         else
             call.Output.Result(found, found.Select(static pair => SettingKeys.Format(pair.Key, pair.Value)));
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> ListInstancesAsync(Invocation call, SettingStore store, string key, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ConfigurationInstance> instances = await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source, cancellationToken);
+        if (instances.Count == 0)
+            throw new CliException(ExitCodes.CheckFailed, RolloutText.NoInstances(store.Writer.Root.Value));
+
+        KeyInstance[] rows = await KeyInstance.ListAsync(store.Writer, instances, key, cancellationToken);
+        if (call.Json)
+        {
+            call.Output.Json(rows.Select(static row => new
+            {
+                row.Instance.Application,
+                row.Instance.Host,
+                row.Instance.ProcessId,
+                row.State,
+                row.Revision,
+                Detail = row.Description,
+            }));
+        }
+        else
+        {
+            call.Output.Table(["APPLICATION", "HOST", "PROCESS", "STATE", "DETAIL"], rows.Select(static IReadOnlyList<string?> (row) =>
+                [row.Instance.Application, row.Instance.Host, Invariant($"{row.Instance.ProcessId}"), row.State, row.Description]));
+        }
+
         return ExitCodes.Success;
     }
 }

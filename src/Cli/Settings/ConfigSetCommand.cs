@@ -47,6 +47,8 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         AddYesOption();
     }
 
+    protected override bool RequiresEffect => true;
+
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         (string key, string? value, string? file) = (call.Get(_key), call.Get(_value), call.Get(_file));

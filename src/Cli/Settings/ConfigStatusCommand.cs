@@ -12,13 +12,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         SettingStore store = await OpenAsync(call, cancellationToken);
-
-        // The Spring Cloud layout is never detected automatically. If it is in use, the user selected it on the command line, so list only
-        // the instances that read the selected configuration.
-        IReadOnlyList<ConfigurationInstance> instances = store.Source.Layout == ConfigurationLayout.SpringCloud
-            ? await (await ConfigurationRollout.BeginAsync(store.Client, store.Source, timeProvider: null, cancellationToken))
-                .WaitAsync(TimeSpan.Zero, cancellationToken)
-            : await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source.Root, cancellationToken);
+        IReadOnlyList<ConfigurationInstance> instances = await ConfigurationRollout.GetInstancesAsync(store.Client, store.Source, cancellationToken);
         if (call.Json)
         {
             call.Output.Json(instances.Select(static instance => new

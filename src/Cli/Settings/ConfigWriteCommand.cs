@@ -51,6 +51,9 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         });
     }
 
+    /// <inheritdoc cref="RolloutReview.RequiresEffect"/>
+    protected virtual bool RequiresEffect => false;
+
     protected static Option<bool> DryRunOption() => new("--dry-run")
     {
         Description = "List the changes without applying them.",
@@ -128,7 +131,7 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         store.Warn(commit.Plan.Before.Warnings);
 
         UndoRule rule = call.Get(_rollback) ? UndoRule.Rejected : call.Get(_keep) ? UndoRule.None : UndoRule.Invalid;
-        var review = new RolloutReview(call, store, commit, call.Get(_wait), rule);
+        var review = new RolloutReview(call, store, commit, call.Get(_wait), rule) { RequiresEffect = RequiresEffect };
         await review.DescribeAsync(cancellationToken);
         if (rollout is null || (rollout.InstanceCount == 0 && call.Get(_wait) is null))
             return review.ReportSilence(silence);

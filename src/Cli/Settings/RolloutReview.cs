@@ -9,6 +9,9 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
 {
     private const string Interrupted = "The change is stored, and may be invalid. Check it with 'config status'.";
 
+    /// <summary>Whether <c>--wait</c> fails for a changed key that no instance uses.</summary>
+    public bool RequiresEffect { get; init; }
+
     public async Task DescribeAsync(CancellationToken cancellationToken)
     {
         try
@@ -53,6 +56,9 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         if (status.Count(RolloutState.Unknown) > 0)
             return Report(ExitCodes.Timeout, $"{summary} The configuration is stored. Check it later with 'config status'.");
 
+        if (wait is not null && RequiresEffect && KeysWithoutEffect(status) is [_, ..] keys)
+            throw new CliException(ExitCodes.CheckFailed, $"The change is stored, but has no effect on any instance: {ZnodeOptions.Some(keys)}.");
+
         call.Output.Note(summary);
         return ExitCodes.Success;
     }
@@ -65,6 +71,9 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
         call.Output.Note(reason);
         return ExitCodes.Success;
     }
+
+    private string[] KeysWithoutEffect(RootStatus status) => [.. commit.Changes.Select(static change => change.Key)
+        .Where(key => commit.Plan.After.Values.ContainsKey(key) && status.Instances.All(instance => instance.Keys?.HasNoEffect(key) == true))];
 
     private async Task<ChangeReview> WaitAsync(ConfigurationRollout rollout, CancellationToken cancellationToken)
     {

@@ -4,6 +4,7 @@ import { create, edit, reveal } from './editor.js';
 import { age, exact, size, text } from './format.js';
 import { counts, instances } from './rollout.js';
 import { link } from './route.js';
+import { uses } from './uses.js';
 import { badge, breadcrumbs, button, filter, muted, nothing, pager, summary, table, title } from './widgets.js';
 
 export const configuration = ({ app, path }) => ({
@@ -34,7 +35,12 @@ const root = status => h('section', { key: status.root, 'aria-label': `Instances
     instances(status));
 
 function keys(data, canWrite) {
-    const columns = [['Key', 'w35'], ['Value'], ['Version', 'number w8'], ['Changed', 'number w15'], ...canWrite ? [['', 'number w8 action']] : []];
+    const hasInstances = data.roots.length > 0;
+    const columns = [
+        ['Key', 'w35'], ['Value'], ['Version', 'number w8'], ['Changed', 'number w15'],
+        ...hasInstances ? [['', 'number w12 action']] : [],
+        ...canWrite ? [['', 'number w8 action']] : [],
+    ];
     return table('Keys', columns, data.keys.items.map(item => ({
         key: JSON.stringify([item.path, item.extraKey]),
         cells: [
@@ -42,6 +48,7 @@ function keys(data, canWrite) {
             preview(item),
             item.version,
             age(item.modified, ' ago'),
+            ...hasInstances ? [h('button', { type: 'button', 'aria-label': `Instances of ${item.key}`, onclick: () => uses(item.path, item.extraKey) }, 'Instances')] : [],
             ...canWrite ? [item.isText && h('button', {
                 type: 'button',
                 'aria-label': `Edit ${item.key}`,

@@ -3,6 +3,7 @@ using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Recipes.Doctor;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
@@ -23,6 +24,11 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
     /// <summary>Finds the configuration that contains a page's path. If there is none, the page's path is used as the root.</summary>
     public static async Task<ConfigurationTarget> OfPageAsync(ICoordinationClient client, ZnodePath page, string user, CancellationToken cancellationToken) =>
         await FindAsync(client, page, user, cancellationToken) ?? await AtAsync(client, page, user, cancellationToken);
+
+    public string? KeyOf(ZnodePath path) => ConfigurationSnapshot.From(source, []).GetKey(path);
+
+    public Task<IReadOnlyList<ConfigurationInstance>> GetInstancesAsync(CancellationToken cancellationToken) =>
+        ConfigurationRollout.GetInstancesAsync(client, source, cancellationToken);
 
     /// <summary>Commits a plan, reports whether the running application instances applied it, and undoes it if they find it invalid.</summary>
     public async Task<JsonObject> CommitAsync(ConfigurationPlan plan, string? message, Action committed, CancellationToken cancellationToken)

@@ -54,6 +54,7 @@ internal sealed class DashboardBackend
             ["partitions"] = new PartitionViews(scans).ReadAsync,
             ["services"] = recipes.ServicesAsync,
             ["configuration"] = searches.ConfigurationAsync,
+            ["uses"] = (request, token) => KeyInstancesView.ReadAsync(Client, request, token),
             ["jobs"] = new JobViews(applications, options.JobsPath).JobsAsync,
             ["queues"] = new QueueViews(applications).ReadAsync,
             ["history"] = history.HistoryAsync,

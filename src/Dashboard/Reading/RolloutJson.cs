@@ -59,7 +59,7 @@ internal static class RolloutJson
     }
 
     /// <summary>Names a process as its locks and jobs do.</summary>
-    private static string IdentityOf(ConfigurationInstance instance) => instance.Host.Length == 0
+    public static string IdentityOf(ConfigurationInstance instance) => instance.Host.Length == 0
         ? ""
         : Invariant($"{instance.Host}/{instance.ProcessId}");
 }

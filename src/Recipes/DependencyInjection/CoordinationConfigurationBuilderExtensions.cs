@@ -24,7 +24,8 @@ public static class CoordinationConfigurationBuilderExtensions
     /// <summary>Adds a znode subtree to the application's configuration. The source uses this client's settings and session.</summary>
     /// <remarks>
     /// The values are loaded when the host is built or, outside Development and test hosts, at an earlier first read. There, a missing root
-    /// also fails the start, unless the source is optional, has a fallback file, or uses a settings directory's chroot or a server in this host.
+    /// also fails the start, unless the source is optional, has a fallback file or uses a server in this host,
+    /// or no root exists yet in a settings directory's chroot.
     /// <see cref="CoordinationConfigurationSource.ReloadDelay"/> defaults to 15 ms.
     /// </remarks>
     /// <param name="builder">The builder to add to.</param>
@@ -48,12 +49,7 @@ public static class CoordinationConfigurationBuilderExtensions
                 + "AddCoordination(connectionString, root) on the configuration builder.");
         }
 
-        var source = new CoordinationConfigurationSource
-        {
-            Root = path,
-            ReloadDelay = TimeSpan.FromMilliseconds(15),
-            Registration = new() { UsesHostClient = true, ClientKey = builder.ServiceKey, IsUnderTestHost = TestHost.IsCalling() },
-        };
+        var source = new CoordinationConfigurationSource { Root = path, ReloadDelay = TimeSpan.FromMilliseconds(15) };
         configure?.Invoke(source);
         if (source is not { ConnectionString.Length: 0, Credentials.Count: 0, Tls.Enabled: false, Sasl.Mechanism: SaslMechanism.None })
         {
@@ -62,8 +58,9 @@ public static class CoordinationConfigurationBuilderExtensions
                 + "for example in the Coordination section, and not on the source.");
         }
 
-        HostConfiguration.AddSource(builder.Services, configuration, environment, source);
         object? key = builder.ServiceKey;
+        new HostedSource(source, key).AddTo(builder.Services, configuration, environment);
+        HostConfiguration.AddTo(builder.Services);
         builder.Services.AddKeyedSingleton(
             key, (services, _) => new ConfigurationWriter(services.Recipes(key).Client, source) { Logger = services.RecipesLog() });
         builder.Services.AddKeyedSingleton<IConfigurationWriter>(key, (services, _) => services.OfClient<ConfigurationWriter>(key));

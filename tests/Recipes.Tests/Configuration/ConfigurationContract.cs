@@ -262,7 +262,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         ICoordinationClient own = await fixture.ConnectAsync();
         var time = new ObservedTimeProvider();
         IConfigurationRoot root = await BuildAsync(s =>
-            (s.Layout, s.ApplicationName, s.Registration.Client, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
+            (s.Layout, s.ApplicationName, s.SharedClient, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
         await Task.Run(() => ((CoordinationConfigurationProvider)root.Providers.Single()).StartReporting("orders"));
 
         await ConfirmAsync(() => WriteAsync("application/x", "2"));

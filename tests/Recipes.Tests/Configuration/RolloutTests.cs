@@ -248,7 +248,7 @@ public sealed class RolloutTests : HostFixture
         {
             builder.Add(new CoordinationConfigurationSource
             {
-                Registration = new() { UsesHostClient = true, Client = Writer },
+                SharedClient = Writer,
                 Time = time,
                 ReloadDelay = TimeSpan.Zero,
                 ConnectTimeout = Hang.Limit,

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -9,7 +8,6 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class EarlyAssignments(IConfiguration configuration)
 {
-    private readonly ConcurrentDictionary<string, string?> _returned = new(StringComparer.OrdinalIgnoreCase);
     private Read? _last;
 
     [field: ThreadStatic]
@@ -19,21 +17,17 @@ internal sealed class EarlyAssignments(IConfiguration configuration)
     public void RecordRead(string key)
     {
         if (!IsLookingUp && !ImmediateLoad.IsReading(configuration))
-            _last = new(key, _returned[key] = LookUp(key));
+            _last = new(key, LookUp(key));
     }
 
-    public void ForgetReads() => _last = null;
+    public void ForgetRead() => _last = null;
 
-    /// <returns>Whether the value is only a default, which an earlier source now holds.</returns>
-    public bool RecordAssignment(string key, string? value)
+    /// <summary>Whether an assigned value is only a default, which an earlier source now holds.</summary>
+    public bool IsDefault(string key, string? value)
     {
         Read? read = _last;
-        ForgetReads();
-        bool followsRead = read?.IsOf(key) == true && (read.Value is null || read.Value == value);
-
-        // The same object came from the read, however long ago. An equal string from elsewhere is an override.
-        bool writesBack = _returned.TryRemove(key, out string? returned) && ReferenceEquals(returned, value);
-        return (followsRead || writesBack) && LookUp(key) == value;
+        ForgetRead();
+        return read?.IsOf(key) == true && (read.Value is null || read.Value == value) && LookUp(key) == value;
     }
 
     private string? LookUp(string key)

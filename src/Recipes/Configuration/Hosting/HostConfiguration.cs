@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.ExceptionServices;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
@@ -20,7 +19,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
 
     /// <summary>The sources that <c>AddConfiguration</c> added. The configuration does not list a provider that another one wraps.</summary>
-    private readonly CoordinationConfigurationSource[] _sources = [.. services.GetAllIfMarked<AddedSource>().Select(static added => added.Source)];
+    private readonly HostedSource[] _sources = [.. services.GetAllIfMarked<HostedSource>()];
     private readonly IConfiguration? _configuration = services.GetService<IConfiguration>();
     private readonly OptionsGuards _guards = services.GetRequiredService<OptionsGuards>();
     private readonly CancellationTokenSource _stop = new();
@@ -31,7 +30,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private LiveOptions[] Live => field ??= [.. services.GetAllIfMarked<LiveOptionsBinding>().Select(binding => binding.Resolve(services))];
 
     private IEnumerable<CoordinationConfigurationProvider> Providers =>
-        _sources.SelectMany(static source => source.Registration.Providers.Keys).Union(FindIn(_configuration));
+        _sources.SelectMany(static source => source.Providers.Keys).Union(FindIn(_configuration));
 
     /// <summary>Finds this library's providers in a configuration, including those in chained configurations.</summary>
     public static IEnumerable<CoordinationConfigurationProvider> FindIn(IConfiguration? configuration) =>
@@ -41,31 +40,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             ChainedConfigurationProvider chained => FindIn(chained.Configuration),
             _ => [],
         }) ?? [];
-
-    /// <summary>Adds a source that loads with the host's client.</summary>
-    public static void AddSource(
-        IServiceCollection services, IConfigurationManager configuration, IHostEnvironment host, CoordinationConfigurationSource source)
-    {
-        ConfigurationRegistration registration = source.Registration;
-        configuration.Add(source);
-        Lazy<ConfigurationValues?> load = new(LoadEarly);
-        ImmediateLoad.IsApplication.Value = true;
-        (registration.EarlyReads, registration.EarlyAssignments) = (new(configuration, load), new(configuration));
-        if (source.LoadImmediately)
-            _ = load.Value;
-        services.MarkRegistered<AddedSource>().AddSingleton(new AddedSource(source));
-        AddTo(services);
-
-        // A developer's application and a test often register their server after the first read.
-        ConfigurationValues? LoadEarly()
-        {
-            if (source.LoadImmediately || !(host.IsDevelopment() || registration.IsUnderTestHost))
-                registration.Immediate = ImmediateLoad.Run(services, configuration, source);
-            foreach (CoordinationConfigurationProvider provider in registration.Providers.Keys)
-                provider.Values = registration.Immediate?.Values ?? provider.Values;
-            return registration.Immediate?.Values;
-        }
-    }
 
     public static void AddTo(IServiceCollection services)
     {
@@ -104,13 +78,34 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             .. Providers.Where(static provider => provider.IsStale)
                 .Select(static provider => $"The latest configuration under {provider.Source.Root} could not be loaded."),
             .. verdict.Rejections.Select(static failure => $"A configuration change was rejected. {failure.Reason}").Distinct(StringComparer.Ordinal),
-            .. verdict.LostSubscriber is { } lost ? [lost] : Array.Empty<string>(),
+            .. verdict.Subscribers.Where(static problem => problem.State.IsLost || problem.State.HasFailed).Select(static problem => problem.Message),
             .. Providers.Where(provider => provider.IsBlocked || verdict.HasListenerFailed(provider)).Select(static provider =>
                 $"A change listener {(provider.IsBlocked ? "is blocked" : "failed")} on the latest configuration under {provider.Source.Root}."),
         ];
         return Task.FromResult(problems.Length == 0
             ? HealthCheckResult.Healthy("The configuration is loaded and valid.")
             : HealthCheckResult.Degraded($"{string.Join(' ', problems)} See the log for the reason."));
+    }
+
+    /// <summary>Connects a provider to the host's log and checks, and starts its status reports. This method is idempotent.</summary>
+    public void Adopt(CoordinationConfigurationProvider provider)
+    {
+        provider.Source.Host = this;
+        provider.Log.Attach(_guards.Logger);
+        provider.Review();
+        provider.StartReporting(provider.Source.ApplicationName ?? _application);
+    }
+
+    public ConfigurationVerdict Evaluate()
+    {
+        // The health check must not wait for setup code that is blocked.
+        if (ChangeWorker.IsCurrentThread || !Providers.Any(static provider => provider.IsBlocked))
+            Array.ForEach(Live, static options => options.Refresh());
+
+        var verdict = new ConfigurationVerdict(_guards);
+        if (ChangeWorker.IsCurrentThread && NeedsRetry(verdict) && Interlocked.Exchange(ref _isRetrying, 1) == 0)
+            _ = RetryAsync(_guards.Time);
+        return verdict;
     }
 
     [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Building a host is synchronous.")]
@@ -163,43 +158,18 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     private void LoadSources()
     {
-        CoordinationConfigurationProvider[] waiting = [.. Providers.Where(static provider => provider.Registration.UsesHostClient)];
-        Array.ForEach(_sources, static source => source.Registration.EarlyAssignments = null);
-        Array.ForEach(_sources, static source => source.Registration.EarlyReads?.Stop());
-        Array.ForEach(_sources, static source => source.Registration.EarlyReads?.CaptureValues());
-
-        // Values that were loaded early can come from a server that has been replaced since.
-        foreach (CoordinationConfigurationProvider provider in waiting.Where(static provider => provider.Registration.Immediate is not null))
-            provider.Values = ConfigurationValues.Empty;
-
-        CoordinationConfigurationSource[] redirected = Array.FindAll(_sources, Connect);
+        CoordinationConfigurationProvider[] waiting = [.. Providers.Where(static provider => provider.Hosted is not null)];
+        Array.ForEach(_sources, static source => source.StopWatching());
+        Array.ForEach(_sources, static source => source.Reads?.CaptureValues());
+        ImmediateLoad?[] early = Array.ConvertAll(_sources, static source => source.TakeEarlyLoad());
+        HostedSource[] redirected = [.. _sources.Where((source, i) => source.Connect(services, early[i]))];
         foreach (CoordinationConfigurationProvider provider in Providers)
             provider.Log.Attach(_guards.Logger);
         _guards.Configuration = _configuration;
         Array.ForEach(waiting, static provider => provider.Load());
-        foreach (CoordinationConfigurationProvider provider in waiting.Where(provider => redirected.Contains(provider.Source)))
-            provider.Registration.EarlyReads?.ThrowIfOutdated(provider);
-    }
-
-    /// <returns>Whether a deployed application has read values that were loaded with other connection settings.</returns>
-    private bool Connect(CoordinationConfigurationSource source)
-    {
-        ConfigurationRegistration registration = source.Registration;
-        HostClient.Connect(services, source, registration)?.EnsureStarted();
-        bool isRedirected = registration.Immediate is { } early && registration.Connection?.Matches(early.Connection) != true;
-        registration.Immediate = isRedirected ? null : registration.Immediate;
-        if (registration.Immediate?.Error is { } error)
-            ExceptionDispatchInfo.Throw(error);
-        return isRedirected && registration.IsDeployed;
-    }
-
-    /// <summary>Connects a provider to the host's log and checks, and starts its status reports. This method is idempotent.</summary>
-    private void Adopt(CoordinationConfigurationProvider provider)
-    {
-        (provider.Registration.Evaluate, provider.Registration.Adopt) = (Evaluate, Adopt);
-        provider.Log.Attach(_guards.Logger);
-        provider.Review();
-        provider.StartReporting(provider.Source.ApplicationName ?? _application);
+        StartingValues.RequireRoots(waiting);
+        foreach (CoordinationConfigurationProvider provider in waiting.Where(provider => redirected.Contains(provider.Hosted)))
+            provider.Hosted!.Reads?.ThrowIfOutdated(provider);
     }
 
     private void OnStarted()
@@ -207,18 +177,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         _guards.OnStarted();
         foreach (CoordinationConfigurationProvider provider in Providers)
             provider.Review();
-    }
-
-    private ConfigurationVerdict Evaluate()
-    {
-        // The health check must not wait for setup code that is blocked.
-        if (ChangeWorker.IsCurrentThread || !Providers.Any(static provider => provider.IsBlocked))
-            Array.ForEach(Live, static options => options.Refresh());
-
-        var verdict = new ConfigurationVerdict(_guards);
-        if (ChangeWorker.IsCurrentThread && NeedsRetry(verdict) && Interlocked.Exchange(ref _isRetrying, 1) == 0)
-            _ = RetryAsync(Providers.First().Source.Time);
-        return verdict;
     }
 
     private static bool NeedsRetry(ConfigurationVerdict verdict) => verdict.Failures.Any(static failure => failure.Attempt.MayBeTransient);
@@ -243,8 +201,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             provider.RequestReview(notify);
     }
 
-    private sealed record AddedSource(CoordinationConfigurationSource Source);
-
     /// <summary>It is created after the loggers, so that the container disposes it while they still work.</summary>
     private sealed class HostDisposal(OptionsGuards guards) : IDisposable
     {
@@ -253,7 +209,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             if (guards.HasStarted)
                 return;
 
-            foreach (CoordinationConfigurationProvider provider in guards.Providers())
+            foreach (CoordinationConfigurationProvider provider in guards.Providers().OfType<CoordinationConfigurationProvider>())
             {
                 IEnumerable<OptionsGuard> unvalidated = guards.AwaitedByFile(exists: provider.HasValuesInFile);
                 provider.FinishFallbackFile([.. unvalidated.Select(static guard => guard.Label).Order(StringComparer.Ordinal)]);

@@ -23,7 +23,8 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
     /// <summary>Reads the values with a temporary client, which has the settings that are registered so far. Nothing is written.</summary>
     /// <returns>Null if the client uses an embedded server, which is available only once the host is built.</returns>
     [SuppressMessage("Usage", "VSTHRD002:Avoid problematic synchronous waits", Justification = "Adding a source is synchronous.")]
-    public static ImmediateLoad? Run(IServiceCollection registered, IConfiguration configuration, CoordinationConfigurationSource source)
+    public static ImmediateLoad? Run(
+        IServiceCollection registered, IConfiguration configuration, CoordinationConfigurationSource source, Func<IServiceProvider, StartPolicy> policyIn)
     {
         IServiceCollection services = new ServiceCollection();
         bool hasSharedObject = false;
@@ -37,31 +38,27 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
         services.PostConfigureAll<CoordinationOptions>(static options => (options.DisableMetrics, options.RecoveryDirectory) = (true, null));
         using IDisposable blocked = BlockedPoolThread.Replace();
         ServiceProvider container = services.BuildServiceProvider();
-        ConfigurationRegistration final = source.Registration;
-        ConfigurationRegistration temporary = new() { UsesHostClient = true, ClientKey = final.ClientKey, IsUnderTestHost = final.IsUnderTestHost, Print = final.Print };
+        StartPolicy? policy = null;
         (Loading[configuration], IsApplication.Value) = (true, false);
         try
         {
-            if (HostClient.Connect(container, source, temporary) is not null)
+            if ((policy = policyIn(container)).Server is not null)
                 return null;
 
-            // The message of a timeout asks the source's client why it is not connected.
-            final.Client = temporary.Client;
-            using var provider = new CoordinationConfigurationProvider(source, temporary);
+            using var provider = new CoordinationConfigurationProvider(source, policy);
             provider.Load();
             ConfigurationValues usable = provider.Values.Keys.Where(StopsSerilog).Aggregate(provider.Values, static (values, pair) => values.Without(pair.Key));
-            return new(usable, temporary.Connection, Error: null, provider.State.Failure as TimeoutException);
+            return new(usable, policy.Connection, Error: null, provider.State.Failure as TimeoutException);
         }
         catch (Exception e)
         {
             // The application can fail for lack of a value before it reaches Build().
-            final.Print($"Warning: The stored configuration under {source.Root} is not available before Build(). {e.Message}");
-            return new(ConfigurationValues.Empty, temporary.Connection, e, Unanswered: null);
+            source.Print($"Warning: The stored configuration under {source.Root} is not available before Build(). {e.Message}");
+            return new(ConfigurationValues.Empty, policy?.Connection, e, Unanswered: null);
         }
         finally
         {
-            final.Client = null;
-            Task.WaitAny(Task.Run(() => (hasSharedObject ? temporary.Client : (IAsyncDisposable)container)?.DisposeAsync().AsTask() ?? Task.CompletedTask));
+            Task.WaitAny(Task.Run(() => (hasSharedObject ? policy?.Client : (IAsyncDisposable)container)?.DisposeAsync().AsTask() ?? Task.CompletedTask));
             IsApplication.Value = Loading.TryRemove(configuration, out _);
         }
 

@@ -1,13 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>The status report of an application instance, stored in its ephemeral znode.</summary>
 /// <param name="Zxids">
-/// For each subtree that the source reads, by its path relative to the root: the <see cref="ZxidOf"/> of its newest znode, or 0 if the
+/// For each subtree that the source reads, by its path relative to the root: the <see cref="SourceProgress.ZxidOf"/> of its newest znode, or 0 if the
 /// subtree does not exist.
 /// </param>
 /// <param name="Rejection">Why the instance rejected the configuration, or null. It never contains a configuration value.</param>
@@ -32,7 +31,7 @@ internal sealed record InstanceReport(
     /// <summary>The changed keys from whose current value the instance has created options. Versions before 0.7.0 report none.</summary>
     public IReadOnlyList<string?>? Checked { get; init; }
 
-    /// <inheritdoc cref="ConfigurationInstance.HeldBack"/>
+    /// <summary>The options that rejected the stored values, if all other options have accepted them.</summary>
     public IReadOnlyList<string?>? HeldBack { get; init; }
 
     /// <summary>The options that are rejected because of another root. Versions before 0.9.0 report none.</summary>
@@ -45,8 +44,14 @@ internal sealed record InstanceReport(
 
     public string? LostSubscriber { get; init; }
 
-    /// <summary>Returns the zxid of the last change to a znode's data or to its list of children.</summary>
-    public static long ZxidOf(Znode znode) => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid);
+    /// <summary>The options whose subscribers lack the current values. Versions before 0.12.0 report none.</summary>
+    public IReadOnlyList<SubscriberDelay?>? Subscribers { get; init; }
+
+    /// <summary>The keys whose stored value is not in use, or null if they are not known, as in versions before 0.12.0.</summary>
+    public IReadOnlyList<KeyNote?>? Notes { get; init; }
+
+    /// <summary>Whether some notes did not fit into the report.</summary>
+    public bool OmitsNotes { get; init; }
 
     /// <inheritdoc cref="PrintableText.Clean"/>
     public static string Clean(string text) => PrintableText.Clean(text);
@@ -97,7 +102,7 @@ internal sealed record InstanceReport(
         foreach (string subtree in Zxids.Keys)
             json.WriteNumber(subtree, Zxids[subtree]);
         json.WriteEndObject();
-        json.WriteString("rejection", Rejection);
+        json.WriteString("rejection", Rejection is null ? null : Clean(Rejection));
         json.WriteBoolean("readFailed", ReadFailed);
         WriteList("warnings", Clean(Warnings), warning => JsonSerializer.Serialize(json, warning, InstanceReportJson.Default.ConfigurationWarning));
         WriteList("notChecked", Clean(NotChecked), json.WriteStringValue);
@@ -106,6 +111,14 @@ internal sealed record InstanceReport(
         WriteList("rejectedElsewhere", Clean(RejectedElsewhere), json.WriteStringValue);
         WriteList("causes", Clean(Causes), cause => JsonSerializer.Serialize(json, cause, InstanceReportJson.Default.RejectionCause));
         json.WriteString("lostSubscriber", LostSubscriber);
+        WriteList("subscribers", [.. Subscribers?.Take(MaxListed) ?? []], delay => JsonSerializer.Serialize(json, delay, InstanceReportJson.Default.SubscriberDelay!));
+        if (Notes is not null)
+        {
+            KeyNote[] notes = [.. Notes.OfType<KeyNote>().Where(static note => note.Key.Length <= MaxCheckedLength).Take(MaxChecked)];
+            WriteList("notes", notes, note => JsonSerializer.Serialize(json, note with { By = Clean(note.By) }, InstanceReportJson.Default.KeyNote));
+            json.WriteBoolean("omitsNotes", notes.Length < Notes.Count);
+        }
+
         if (LastGoodZxid is { } zxid)
             json.WriteNumber("lastGoodZxid", zxid);
         json.WriteEndObject();
@@ -121,10 +134,29 @@ internal sealed record InstanceReport(
     }
 }
 
-/// <param name="Options">The rejected options, or an empty string for the source's <c>Validate</c> delegate.</param>
+/// <param name="Options">The rejected options, or an empty string if the source rejects the values.</param>
 /// <param name="Keys">The keys of this root that the options read, and that have changed since they last worked.</param>
 /// <param name="IsInvalid">Whether a conversion or a validation failed, and no key of another root can be the cause.</param>
 internal sealed record RejectionCause(string Options, IReadOnlyList<string> Keys, bool IsInvalid);
+
+/// <param name="Zxid">The last change to the keys that the options read.</param>
+/// <param name="IsPending">Whether a delivery is in progress, so that the next report can differ.</param>
+internal sealed record SubscriberDelay(string Message, long Zxid, bool IsPending);
+
+/// <summary>Why an instance does not use the stored value of a key, or of the keys in a section. It never contains a value.</summary>
+/// <param name="By">Names the source or the options.</param>
+/// <param name="Zxid">Since when options have been held back.</param>
+internal sealed record KeyNote(string Key, KeyNoteKind Kind, string By, long Zxid = 0);
+
+/// <summary>Reports store these numbers.</summary>
+internal enum KeyNoteKind
+{
+    None = 0,
+    Overridden = 1,
+    Misspelled = 2,
+    HeldBack = 3,
+    Undelivered = 4,
+}
 
 [JsonSerializable(typeof(InstanceReport))]
 [JsonSourceGenerationOptions(

@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// <summary>Keeps a configuration source's ephemeral status report up to date. Failing to report never affects the source.</summary>
 /// <param name="describe">Returns the current report, or null if there is nothing to report.</param>
 internal sealed class StatusReporter(
-    ICoordinationClient client, CoordinationConfigurationSource source, ConfigurationLog log, Func<InstanceReport?> describe) : IDisposable
+    ICoordinationClient client, SourceSettings source, ConfigurationLog log, Func<InstanceReport?> describe) : IDisposable
 {
     /// <summary>The minimum time between two writes, so that a burst of changes causes one report.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -30,11 +30,11 @@ internal sealed class StatusReporter(
     /// Starts reporting in the background. Blocks until the first write has been attempted, so that a rollout that begins after startup
     /// finds this instance.
     /// </summary>
-    public void Start()
+    public void Start(TimeSpan timeout)
     {
         Wake();
         _ = Task.Run(RunAsync, CancellationToken.None);
-        _firstAttempt.Wait(source.ConnectTimeout, CancellationToken.None);
+        _firstAttempt.Wait(timeout, CancellationToken.None);
     }
 
     public void Wake() => _wake.Writer.TryWrite(true);
@@ -44,6 +44,8 @@ internal sealed class StatusReporter(
     private static bool IsTransient(CoordinationException error) => error.Code
         is ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.SessionMoved or ErrorCode.OperationTimeout
         or ErrorCode.ThrottledOp or ErrorCode.NotReadOnly;
+
+    private static bool IsDelivering(InstanceReport? report) => report?.Subscribers?.Any(static delay => delay!.IsPending) == true;
 
     private async Task RunAsync()
     {
@@ -74,15 +76,20 @@ internal sealed class StatusReporter(
 
     private void Warn(Exception error)
     {
-        ConfigurationLog.LogReportFailed(log.Logger, source.Root, _path.Parent.Value, error);
+        ConfigurationLog.LogReportFailed(log.Logger, source.Root.Value, _path.Parent.Value, error);
         _firstAttempt.Set();
     }
 
     /// <returns>Whether a request was sent.</returns>
     private async Task<bool> ReportAsync(CancellationToken stop)
     {
+        // Most deliveries end at once, and a report of one would delay the next report.
+        InstanceReport? report = describe();
+        if (IsDelivering(report))
+            report = await AwaitDeliveryAsync(stop);
+
         long session = client.Session.Id;
-        if (describe()?.ToJson() is not { } data || (session == _sent.Session && data.AsSpan().SequenceEqual(_sent.Data)))
+        if (report?.ToJson() is not { } data || (session == _sent.Session && data.AsSpan().SequenceEqual(_sent.Data)))
             return false;
 
         // A write that fails may have been applied, so the next report is then sent even if it equals the previous one.
@@ -105,6 +112,21 @@ internal sealed class StatusReporter(
         }
 
         return true;
+    }
+
+    /// <summary>Returns the first report without a delivery in progress, or else the latest one after an interval.</summary>
+    private async Task<InstanceReport?> AwaitDeliveryAsync(CancellationToken stop)
+    {
+        using CancellationTokenSource timeout = new(Interval, source.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+        InstanceReport? report;
+        do
+        {
+            await Task.WhenAny(_wake.Reader.ReadAsync(either.Token).AsTask());
+            await Task.Yield();
+        }
+        while (IsDelivering(report = describe()) && !either.IsCancellationRequested);
+        return report;
     }
 
     private async Task WriteAsync(byte[] data, CancellationToken stop)

@@ -29,7 +29,7 @@ public sealed class DatabaseCommandTests : HostFixture
     {
         BuildTool.Simulated.Value = BuildTool.EntityFrameworkWith(arguments.Split(' '));
 
-        Assert.Equal(waits ? 40 : 3, new ConfigurationRegistration().FirstTimeout(TimeSpan.FromSeconds(40)).TotalSeconds);
+        Assert.Equal(waits ? 40 : 3, new StartPolicy().FirstTimeout(TimeSpan.FromSeconds(40)).TotalSeconds);
     }
 
     [Fact]
@@ -107,6 +107,6 @@ public sealed class DatabaseCommandTests : HostFixture
     private HostApplicationBuilder Builder(string address, Action<CoordinationConfigurationSource> configure)
     {
         BuildTool.Simulated.Value = BuildTool.EntityFrameworkWith(["database", "update"]);
-        return NewBuilder(address, "/config", configure: configure + (source => source.Registration.Print = _printed.Add));
+        return NewBuilder(address, "/config", configure: configure + (source => source.Print = _printed.Add));
     }
 }

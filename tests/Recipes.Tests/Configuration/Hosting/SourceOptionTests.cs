@@ -144,7 +144,7 @@ public sealed class SourceOptionTests : HostFixture
     }
 
     private HostApplicationBuilder Builder(Action<CoordinationConfigurationSource> configure) =>
-        NewBuilder(Server.ConnectionString, "/config", configure: configure + (source => source.Registration.Print = _printed.Add));
+        NewBuilder(Server.ConnectionString, "/config", configure: configure + (source => source.Print = _printed.Add));
 
     public sealed class Database
     {

@@ -1,0 +1,88 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Recipes;
+
+/// <summary>Keeps the keys of earlier sources from showing through a provider's whole lists and flags.</summary>
+/// <remarks>
+/// A provider cannot remove a key of an earlier source. It can only omit the key from a listing, and answer null for it. The binder assigns
+/// that null in place of a property's default, so <see cref="ConflictIn"/> rejects values that would hide such a key.
+/// </remarks>
+/// <param name="configuration">The configuration that contains the provider, or null if a builder has not told the provider about it.</param>
+internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRoot? configuration)
+{
+    private const int MaxNamed = 5;
+
+    private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
+
+    /// <summary>The earlier providers, latest first, or null if they are not known.</summary>
+    private IConfigurationProvider[]? Providers => configuration?.Providers.ToList() is { } all && all.IndexOf(provider) is >= 0 and var position
+        ? [.. all.Take(position).Reverse()]
+        : null;
+
+    public static string Name(IEnumerable<string> keys) => string.Join(", ", keys.Take(MaxNamed + 1).Select(static (key, i) => i < MaxNamed ? $"'{key}'" : "..."));
+
+    public IEnumerable<string> Remaining(IEnumerable<string> earlierNames, string? section)
+    {
+        if (section is null)
+            return earlierNames;
+
+        string[] names = [.. earlierNames.Where(name => ConfigurationPath.Combine(section, name) is var path && !Stored.Has(path) && !Stored.Drops(path))];
+        if (names.Length == 0 || Stored.ElementOf(section) is not { } element || Providers is not { } providers)
+            return names;
+
+        IEnumerable<string> agreed =
+            from earlier in providers
+            let own = earlier.GetChildKeys([], section).ToArray()
+            where own.Length > 0 && !Stored.IsContradictedBy(earlier, element)
+            from name in own
+            select name;
+        return names.Intersect(agreed, StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Answers for a key that is not stored, if the source that would supply it must not.</summary>
+    /// <param name="value">The value of a source that may supply it, or null.</param>
+    public bool TryReplace(string key, out string? value)
+    {
+        value = null;
+        if (Stored.Drops(key))
+            return Providers?.Any(earlier => earlier.TryGet(key, out _)) != false;
+        if (Stored.ElementOf(key) is not { } element)
+            return false;
+
+        IConfigurationProvider[] suppliers = Array.FindAll(Providers ?? [], earlier => earlier.TryGet(key, out _));
+        IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
+        agreeing?.TryGet(key, out value);
+        return agreeing != suppliers.FirstOrDefault();
+    }
+
+    /// <summary>Lists the keys of earlier sources at or under a path that read as null because of this provider.</summary>
+    public IEnumerable<string> HiddenAt(string path) => (Providers ?? []).SelectMany(earlier => KeysAt(earlier, path))
+        .Where(key => !Stored.Keys.ContainsKey(key) && TryReplace(key, out string? value) && value is null && configuration![key] is null);
+
+    /// <summary>Checks the list elements that a change concerns, in this provider and in those for which it is an earlier source.</summary>
+    /// <returns>Why the values must be rejected, or null.</returns>
+    public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
+    {
+        using var scope = new SnapshotScope(new() { [provider] = values });
+        EarlierSources[] withLists =
+            [.. configuration?.Providers.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists) ?? []];
+        string[] keys =
+        [
+            .. withLists.SelectMany(other => changed.Select(other.Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(other.HiddenAt))
+                .Distinct(StringComparer.OrdinalIgnoreCase)
+                .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key))),
+        ];
+        return keys.Length == 0 ? null : new(OneLine(
+            $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
+            + "Store those keys too, or remove that element from the earlier source."));
+
+        bool HasChildren(string path) => configuration!.GetSection(path).GetChildren().Any();
+    }
+
+    private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
+    {
+        IEnumerable<string> under = source.GetChildKeys([], path).Distinct(StringComparer.OrdinalIgnoreCase)
+            .SelectMany(name => KeysAt(source, ConfigurationPath.Combine(path, name)));
+        return source.TryGet(path, out string? value) && value is not null ? under.Prepend(path) : under;
+    }
+}
