@@ -1,5 +1,7 @@
 using Coordination.Client;
+using Coordination.Recipes;
 using Coordination.Testing;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.FeatureManagement;
@@ -45,5 +47,39 @@ public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixtur
 
         Task BecomesAsync(bool enabled) => Eventually.HoldsAsync(
             async () => await features.IsEnabledAsync("NewCheckout") == enabled, () => $"the flag is not {enabled}");
+    }
+
+    [Theory]
+    [InlineData("Beta", "true", false)]
+    [InlineData("Beta", "true", true)]
+    [InlineData("Beta:EnabledFor", "true", false)]
+    [InlineData("Beta:EnabledFor:0:Name", "AlwaysOn", false)]
+    public async Task A_stored_flag_wins_over_a_local_one_until_it_is_removed(string localKey, string localValue, bool mergesBySource)
+    {
+        string root = $"/{Guid.NewGuid():N}";
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
+        builder.Configuration.AddInMemoryCollection([new($"FeatureManagement:{localKey}", localValue)]);
+        builder.Services.AddCoordination(ServerFixture.Options(fixture.Server.ConnectionString)).UseTestClock()
+            .AddConfiguration(root, static source => source.ConnectTimeout = Hang.Limit);
+        builder.Services.Configure<ConfigurationFeatureDefinitionProviderOptions>(options => options.CustomConfigurationMergingEnabled = mergesBySource);
+        builder.Services.AddFeatureManagement();
+        using IHost host = builder.Build();
+        IVariantFeatureManager features = host.Services.GetRequiredService<IVariantFeatureManager>();
+        await using CoordinationClient client = ServerFixture.Connect(fixture.Server.ConnectionString);
+        var writer = new ConfigurationWriter(client, root);
+
+        foreach (string flag in (string[])["""{"EnabledFor":[{"Name":"Percentage","Parameters":{"Value":0}}]}""", "false", """{"EnabledFor":false}"""])
+        {
+            Assert.False(await IsEnabledAfterAsync(() => writer.ImportAsync($$$"""{"FeatureManagement":{"Beta":{{{flag}}} }}""")), flag);
+            Assert.True(await IsEnabledAfterAsync(() => writer.RemoveAsync("FeatureManagement")), flag);
+        }
+
+        async Task<bool> IsEnabledAfterAsync(Func<Task> change)
+        {
+            ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(client, root);
+            await change();
+            Assert.Equal(RolloutState.Applied, Assert.Single(await rollout.WaitAsync(Hang.Limit)).State);
+            return await features.IsEnabledAsync("Beta");
+        }
     }
 }

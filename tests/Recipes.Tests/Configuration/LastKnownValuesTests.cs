@@ -87,7 +87,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public async Task Deleting_the_last_key_empties_the_configuration_but_not_the_fallback_file(bool optional, bool withRoot)
+    public async Task Deleting_the_last_key_empties_the_fallback_file_unless_the_root_is_deleted_too(bool optional, bool withRoot)
     {
         IConfigurationRoot root = await BuildAsync(source => source.Optional = optional);
 
@@ -97,7 +97,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
         await UntilAsync(() => root["vat"] is null, "the value is gone");
         await ReadAgainAsync(root);
-        Assert.Contains("19", await ReadFileAsync(), StringComparison.Ordinal);
+        Assert.Equal(withRoot, (await ReadFileAsync()).Contains("19", StringComparison.Ordinal));
     }
 
     [Theory]

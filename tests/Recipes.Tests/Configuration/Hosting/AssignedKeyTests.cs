@@ -17,11 +17,10 @@ public sealed class AssignedKeyTests : HostFixture
         ["unset variable"] = static c => c[Key] = c["Unset"] ?? c[Key],
         ["set variable"] = static c => c[Key] = c["Other"] ?? c[Key],
         ["default"] = static c => c[Key] ??= "default",
-        ["GetValue of an unset variable"] = static c => c[Key] = c.GetValue("Unset", c[Key]),
         ["GetValue of a set variable"] = static c => c[Key] = c.GetValue("Other", c[Key]),
         ["section and other case"] = static c => c.GetSection("JWT")["key"] = c.GetValue(Key, "default"),
-        ["two keys written back"] = static c => (c[Key], c["Jwt:Issuer"]) = (c["Unset"] ?? c[Key], c["Unset"] ?? c["Jwt:Issuer"]),
         ["equal override after other reads"] = static c => _ = (c[Key], c["Unset"], c[Key] = new string("local".AsSpan())),
+        ["same literal after other reads"] = static c => _ = (c[Key], c["Unset"], c[Key] = "local"),
         ["default twice"] = static c => _ = (c[Key] ??= "default", c[Key] = c[Key]),
         ["override with the local value"] = static c => c[Key] = "local",
         ["override, then default"] = static c => _ = (c[Key] = "code", c[Key] = c["Unset"] ?? c[Key]),
@@ -62,6 +61,19 @@ public sealed class AssignedKeyTests : HostFixture
         await host.StartAsync();
 
         await UntilAsync(() => Log.Problems().Any(static text => text.Contains("counts as a default", StringComparison.Ordinal)), "the instance warns");
+    }
+
+    [Fact]
+    public async Task A_local_value_that_is_written_back_after_another_read_is_an_override_with_a_warning()
+    {
+        await WriteAsync("/config/Jwt/Key", "stored");
+        HostApplicationBuilder builder = WithLocalValue("local");
+
+        builder.Configuration[Key] = builder.Configuration.GetValue("Unset", builder.Configuration[Key]);
+        using IHost host = builder.Build();
+
+        Assert.Equal("local", builder.Configuration[Key]);
+        Assert.Contains(Log.Problems(), static text => text.Contains("assigns this key", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -99,8 +99,10 @@ public sealed class FallbackOwnerTests : HostFixture
         Assert.All(hosts, host => Assert.Equal(host.Value, Start(host.Application, host.Chroot, TimeSpan.FromMilliseconds(20))));
     }
 
-    [Fact]
-    public async Task Values_replace_an_empty_file_and_an_empty_root_never_replaces_values()
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(true, "1")]
+    public async Task Removing_the_last_key_empties_the_file_but_a_new_root_does_not(bool isRootNew, string? expected)
     {
         await WriteAsync("/config", "");
         await WriteAsync("/runtime", "");
@@ -108,11 +110,41 @@ public sealed class FallbackOwnerTests : HostFixture
         await WriteAsync("/config/Db", "1");
         Assert.Equal("1", Start("api", "", Hang.Limit));
         await Writer.DeleteAsync("/config/Db");
+        if (isRootNew)
+        {
+            await Writer.DeleteAsync("/config");
+            await WriteAsync("/config", "");
+        }
+
         Assert.Null(Start("api", "", Hang.Limit));
 
         await Server.StopAsync();
 
-        Assert.Equal("1", Start("api", "", TimeSpan.FromMilliseconds(20)));
+        Assert.Equal(expected, Start("api", "", TimeSpan.FromMilliseconds(20)));
+    }
+
+    [Fact]
+    public async Task A_folder_that_cannot_be_written_causes_one_warning_until_it_works_again()
+    {
+        await WriteAsync("/config/Db", "0");
+        await File.WriteAllTextAsync(Folder, "");
+        using IHost host = BuildHost(configure: source => source.FallbackFile = Path.Combine(Folder, "values.json"));
+
+        await StoreAsync("1", warnings: 1);
+        await StoreAsync("2", warnings: 1);
+        File.Delete(Folder);
+        await StoreAsync("3", warnings: 1);
+        Directory.Delete(Folder, recursive: true);
+        await File.WriteAllTextAsync(Folder, "");
+        await StoreAsync("4", warnings: 2);
+
+        async Task StoreAsync(string value, int warnings)
+        {
+            ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(Writer, "/config");
+            await WriteAsync("/config/Db", value);
+            await rollout.WaitAsync(Hang.Limit);
+            Assert.Equal(warnings, Log.GetSnapshot().Count(static record => record.Id.Id == 3204));
+        }
     }
 
     [Fact]

@@ -83,6 +83,36 @@ public sealed class MissingRootTests : HostFixture
     }
 
     [Theory]
+    [InlineData("/config", "/secrets")]
+    [InlineData("/secrets", "/config")]
+    public async Task After_the_first_deployment_each_required_root_must_exist(string created, string missing)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(Server.DataDirectory, "orders")).FullName;
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "appsettings.Production.json"), $$$"""{"ConnectionStrings":{"Coordination":"{{{Server.ConnectionString}}}/apps/orders"}}""");
+        Build().Dispose();
+
+        await WriteAsync($"/apps/orders{created}/Db", "stored");
+
+        Assert.Contains($"create -p /apps/orders{missing} ", Assert.Throws<InvalidOperationException>(Build).Message, StringComparison.Ordinal);
+        await WriteAsync($"/apps/orders{missing}", "");
+        using IHost host = Build();
+        Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
+
+        IHost Build()
+        {
+            HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+            builder.Configuration["Coordination:SettingsDirectory"] = folder;
+            builder.Configuration["Coordination:FallbackDirectory"] = Path.Combine(folder, "state");
+            builder.AddCoordination()
+                .AddConfiguration("/config", static source => source.ConnectTimeout = Hang.Limit)
+                .AddConfiguration("/secrets", static source => source.ConnectTimeout = Hang.Limit)
+                .AddConfiguration("/optional", static source => (source.ConnectTimeout, source.Optional) = (Hang.Limit, true));
+            return builder.Build();
+        }
+    }
+
+    [Theory]
     [InlineData("database update", "Production", false)]
     [InlineData("database update", "Development", true)]
     [InlineData("migrations add", "Production", true)]

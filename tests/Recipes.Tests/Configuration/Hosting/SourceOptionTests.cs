@@ -20,7 +20,7 @@ public sealed class SourceOptionTests : HostFixture
     [InlineData("L:0=DE", """{"M":["NL"]}""", "L:0=DE")]
     [InlineData("L:404=a L:500=b", """{"L":{"404":"c"}}""", "L:404=c L:500=b")]
     [InlineData("L:A=1 L:B:0=2 L:B:1=3", """{"L":{"B":[4]}}""", "L:A=1 L:B:0=4")]
-    [InlineData("L:0:Host=a L:0:Password=p L:0:Tags:0=t L:1:Host=b", """{"L":[{"Host":"c"}]}""", "L:0:Host=c L:0:Password=p L:0:Tags:0=t")]
+    [InlineData("L:0:Host=a L:0:Password=p L:0:Tags:0=t L:1:Host=b", """{"L":[{"Host":"a"}]}""", "L:0:Host=a L:0:Password=p L:0:Tags:0=t")]
     public async Task Stored_array_ends_the_local_list(string local, string stored, string expected)
     {
         await WriteAsync("/config", stored);

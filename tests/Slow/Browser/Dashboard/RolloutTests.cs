@@ -50,6 +50,28 @@ public sealed class RolloutTests(Chromium chromium)
     }
 
     [Fact]
+    public async Task A_key_shows_which_value_each_instance_uses()
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/Prices/Vat", "19");
+        await using var hosts = new ThreeHosts(site.Server.ConnectionString);
+        await hosts.StartAsync(site.Client);
+        await new ConfigurationWriter(site.Client, "/config").SetAsync("Prices:Vat", "21%");
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration?path=/config/Prices");
+        await window.ShowsAsync("2 applied1 rejected", ".roots");
+
+        await window.Button("Instances of Vat").ClickAsync();
+        await window.ShowsAsync("Held back by NumericPrices since revision 1.", "dialog[open]");
+        await window.ShowsAsync("It uses the stored value.", "dialog[open]");
+        await window.Page.SetViewportSizeAsync(360, 700);
+        await window.AssertFitsAsync();
+        await window.Page.Locator("dialog[open] input").FillAsync("Prices:Fee");
+        await window.Button("Check").ClickAsync();
+
+        await window.ShowsAsync("The key is not stored", "dialog[open]");
+    }
+
+    [Fact]
     public async Task A_rejected_or_ineffective_edit_is_explained_and_can_be_undone()
     {
         await using Site site = await Site.WritableAsync();
