@@ -20,7 +20,7 @@ public static class CoordinationOptionsMonitorExtensions
     /// <remarks>
     /// Changes are compared by value and delivered on the thread pool. A subscriber's exception on the first value leaves <c>Subscribe</c>. A later
     /// one is logged, and the instance is degraded until the subscriber takes another value. Behind an operator, Rx ends the subscription
-    /// instead, and the instance is degraded until the options get a new subscriber that stays.
+    /// in both cases, and the instance is degraded until the options get a new subscriber that stays.
     /// </remarks>
     /// <typeparam name="TOptions">The options type.</typeparam>
     /// <param name="monitor">The options monitor to observe.</param>

@@ -19,7 +19,7 @@ internal sealed class OptionsSubscription<TOptions>(IObserver<TOptions> observer
 
     private ILogger Log => new ShieldedLogger(logger ?? _guard?.Logger ?? NullLogger.Instance);
 
-    /// <summary>Delivers the first value on this thread. As with Rx's own subjects, the subscriber's exception leaves this method.</summary>
+    /// <summary>Delivers the first value on this thread. As with Rx's own subjects, a plain subscriber's exception leaves this method.</summary>
     /// <param name="onChange">Registers a callback for each new value.</param>
     /// <param name="distinct">Omits the values that are no change.</param>
     public void Start(Func<TOptions> current, Func<Action<TOptions>, IDisposable?> onChange, Func<IObservable<TOptions>, IObservable<TOptions>> distinct)
@@ -75,15 +75,19 @@ internal sealed class OptionsSubscription<TOptions>(IObserver<TOptions> observer
             observer.OnNext(value);
             Report(subscribers => subscribers.SetFailed(this, hasFailed: false));
         }
-        catch (Exception e) when (_hasStarted)
+        catch (Exception e)
         {
-            // Rx's other observers are operators, which have ended. A subject that shares the subscription ends it with its last subscriber.
+            // Rx's other observers are operators, which have ended, and would swallow an exception from Subscribe.
+            // A subject that shares the subscription ends it with its last subscriber.
             bool isOperator = observer is not AnonymousObserver<TOptions> && observer.GetType().Assembly == typeof(Observable).Assembly;
             if (observer is ISubject<TOptions> ? _parts.IsDisposed : isOperator)
             {
                 OnLost(e);
                 return;
             }
+
+            if (!_hasStarted)
+                throw;
 
             OptionsLog.LogSubscriberContinues(Log, typeof(TOptions).Name, e);
             Report(subscribers => subscribers.SetFailed(this, hasFailed: true));

@@ -47,13 +47,11 @@ public sealed class FailedSubscriberTests : HostFixture
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_exception_on_the_first_value_leaves_Subscribe_and_ends_the_subscription(bool hasOperator)
+    [Fact]
+    public async Task An_exception_on_the_first_value_leaves_Subscribe_and_ends_the_subscription()
     {
         using IHost host = await BuildWithPricesAsync();
-        IObservable<Prices> values = hasOperator ? ValuesOf(host).Where(static _ => true) : ValuesOf(host);
+        IObservable<Prices> values = ValuesOf(host);
         int calls = 0;
 
         Assert.Equal("hunter2", Assert.Throws<InvalidOperationException>(() => values.Subscribe(_ => ThrowIf(++calls > 0))).Message);
@@ -62,14 +60,15 @@ public sealed class FailedSubscriberTests : HostFixture
     }
 
     [Theory]
-    [InlineData("select")]
-    [InlineData("shared")]
-    public async Task A_subscription_that_Rx_ended_is_reported_until_the_options_get_a_subscriber_that_stays(string chain)
+    [InlineData("select", 13)]
+    [InlineData("select", 19)]
+    [InlineData("shared", 13)]
+    public async Task A_subscription_that_Rx_ended_is_reported_until_the_options_get_a_subscriber_that_stays(string chain, int unlucky)
     {
         using IHost host = await BuildWithPricesAsync();
         IObservable<Prices> values = ValuesOf(host);
         using IDisposable lost = (chain == "shared" ? values.Replay(1).RefCount() : values).Select(static prices => prices.Vat)
-            .Subscribe(vat => ThrowIf(vat == 13));
+            .Subscribe(vat => ThrowIf(vat == unlucky));
         await WriteAsync("/config/Prices/Vat", "13");
         await RecipeFixture.UntilAsync(async () => (await StatusAsync()).State == RolloutState.Unknown, "the loss is reported without another change");
         using IDisposable ofOtherOptions = host.Services.GetRequiredKeyedService<IObservable<Prices>>("named").Subscribe(static _ => { });

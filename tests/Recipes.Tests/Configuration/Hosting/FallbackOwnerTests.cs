@@ -126,16 +126,17 @@ public sealed class FallbackOwnerTests : HostFixture
     [Fact]
     public async Task A_folder_that_cannot_be_written_causes_one_warning_until_it_works_again()
     {
+        string folder = Path.Combine(Server.DataDirectory, "blocked");
         await WriteAsync("/config/Db", "0");
-        await File.WriteAllTextAsync(Folder, "");
-        using IHost host = BuildHost(configure: source => source.FallbackFile = Path.Combine(Folder, "values.json"));
+        await File.WriteAllTextAsync(folder, "");
+        using IHost host = BuildHost(configure: source => source.FallbackFile = Path.Combine(folder, "values.json"));
 
         await StoreAsync("1", warnings: 1);
         await StoreAsync("2", warnings: 1);
-        File.Delete(Folder);
+        File.Delete(folder);
         await StoreAsync("3", warnings: 1);
-        Directory.Delete(Folder, recursive: true);
-        await File.WriteAllTextAsync(Folder, "");
+        Directory.Delete(folder, recursive: true);
+        await File.WriteAllTextAsync(folder, "");
         await StoreAsync("4", warnings: 2);
 
         async Task StoreAsync(string value, int warnings)
