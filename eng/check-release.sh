@@ -22,8 +22,8 @@ require_line Directory.Build.props "<Version>$version</Version>"
 require_line deploy/helm/coordination/Chart.yaml "version: $version"
 require_line deploy/helm/coordination/Chart.yaml "appVersion: \"$version\""
 require_line CHANGELOG.md "## $version"
-if [ ! -d "tests/Releases/$version/expected" ]; then
-    echo "tests/Releases/$version has no data. Follow 'Record a release' in tests/Releases/README.md." >&2
+if [ ! -f "tests/Releases/$version.tar.gz" ]; then
+    echo "tests/Releases/$version.tar.gz does not exist. Follow 'Record a release' in tests/Releases/README.md." >&2
     status=1
 fi
 

@@ -103,7 +103,7 @@ public sealed class DeniedAccessTests : IAsyncDisposable
 
         File.SetUnixFileMode(folder, Writable);
         await using RunningProcess server = RunningProcess.Start("setpriv", Unprivileged(serve), OptionsWith([]));
-        string page = await File.ReadAllTextAsync(ReleasedFiles.PathOf("../../docs/server/deploying.md"), Cancellation);
+        string page = await File.ReadAllTextAsync(RepositoryRoot.Combine("docs", "server", "deploying.md"), Cancellation);
         foreach (string[] variable in page.Split(' ', '\n').Select(static word => word.Split('=')).Where(IsToolVariable))
         {
             _tool.Variables[variable[0]] = variable[1].Replace("/conf", folder, StringComparison.Ordinal)

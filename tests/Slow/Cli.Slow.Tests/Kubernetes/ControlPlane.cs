@@ -34,7 +34,7 @@ public sealed class ControlPlane : IAsyncDisposable
         _http.DefaultRequestHeaders.Authorization = new("Bearer", _token);
     }
 
-    public static string Repository { get; } = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
+    public static string Repository { get; } = RepositoryRoot.Combine();
 
     public string Kubeconfig => _directory.Combine("kubeconfig");
 

@@ -13,7 +13,7 @@ namespace Coordination.Cli.Slow.Tests.Servers;
 /// </summary>
 public sealed class DeploymentTests : IAsyncDisposable
 {
-    private static readonly string Root = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
+    private static readonly string Root = RepositoryRoot.Combine();
 
     private static readonly string[] OnLoopback =
     [

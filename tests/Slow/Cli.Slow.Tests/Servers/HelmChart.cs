@@ -8,7 +8,7 @@ internal static class HelmChart
     /// <summary>The argument that chooses an ensemble without TLS. Later arguments override it.</summary>
     public const string Open = "--set=tls.client.enabled=false,tls.members.enabled=false";
 
-    private static readonly string Root = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
+    private static readonly string Root = RepositoryRoot.Combine();
 
     public static string Folder { get; } = Path.Combine(Root, "deploy/helm/coordination");
 
