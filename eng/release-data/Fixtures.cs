@@ -13,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.ReleaseData;
 
 /// <summary>Runs a release's servers and saves their data as fixtures. The servers are killed, so the logs keep their padding.</summary>
-/// <param name="output">The release's fixture directory.</param>
+/// <param name="output">The directory that becomes the release's archive.</param>
 internal sealed class Fixtures(string output)
 {
     public async Task WriteStandaloneAsync()
@@ -58,6 +58,8 @@ internal sealed class Fixtures(string output)
         using IDisposable rejecting = await RejectionContent.WriteAsync(client, server.ConnectionString);
         using IDisposable deadlocked = await DeadlockContent.WriteAsync(client, server.ConnectionString);
         await Content.WriteKeptAclsAsync(client, server.ConnectionString);
+        await AttemptContent.WriteAsync(client, server.ConnectionString);
+        await ListContent.WriteAsync(client, server.ConnectionString, Path.Combine(output, "fallback"));
         await OrleansRows.WriteAsync(client);
         await WriteProtectedTextAsync(server.ConnectionString);
         await WriteFallbackFileAsync(server.ConnectionString);

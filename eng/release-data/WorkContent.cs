@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.ReleaseData;
 
-/// <summary>Runs an application that writes an assignment, failure reports, and a job's failure that is older than its stored attempts.</summary>
+/// <summary>Runs an application that writes an assignment, failure reports, a canceled run, and a job's failure that is older than its stored attempts.</summary>
 internal static class WorkContent
 {
     private const int StoredAttempts = 10;
@@ -23,6 +23,7 @@ internal static class WorkContent
         builder.AddCoordination(connectionString)
             .AddElectedService<Outbox>("/work/outbox", static options => options.ParticipantId = "worker-1")
             .AddPartitionedService<TenantWorker>("/work/tenants", ["acme", "globex"], static options => options.Identity = "worker-1")
+            .AddScheduledJob("reindex", "@manual", static (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken))
             .AddScheduledJob("import", "@manual", (_, _) =>
                 Interlocked.Increment(ref attempts) == 1 ? throw new IOException("The feed is empty.") : Task.CompletedTask);
         IHost host = builder.Build();
@@ -36,6 +37,12 @@ internal static class WorkContent
             await HostedContent.WaitAsync(async () =>
                 Volatile.Read(ref attempts) == attempt && await jobs.GetAsync("import") is { Runs: [{ Duration: not null }, ..] });
         }
+
+        await HostedContent.WaitAsync(async () => await jobs.GetAsync("reindex") is { Instances: 1 });
+        await jobs.TriggerAsync("reindex");
+        await HostedContent.WaitAsync(async () => await jobs.GetAsync("reindex") is { Runs: [_] });
+        await jobs.CancelAsync("reindex");
+        await HostedContent.WaitAsync(async () => await jobs.GetAsync("reindex") is { Runs: [{ Duration: not null }] });
 
         await HostedContent.WaitAsync(async () => work.Waiting == 3 && await WorkInspector.ReadFailuresAsync(client, ZnodePath.Root) is [_, _]);
         return host;

@@ -1,3 +1,4 @@
+using System.Reactive.Linq;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -9,6 +10,7 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
@@ -30,6 +32,11 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     public static TheoryData<string> ReleasesWithWork => [.. ReleasedFiles.Since("0.8.0")];
 
     public static TheoryData<string> ReleasesWithNotes => [.. ReleasedFiles.Since("0.9.0")];
+
+    public static TheoryData<string> ReleasesWithAttemptsAndLists => [.. ReleasedFiles.Since("0.11.0")];
+
+    public static MatrixTheoryData<string, ConfigurationLayout> LayoutsWithLists =>
+        new(ReleasedFiles.Since("0.11.0"), [ConfigurationLayout.KeyPerZnode, ConfigurationLayout.JsonDocument]);
 
     /// <summary>The ACL of the first root is kept beside it, and that of the second inside it.</summary>
     public static MatrixTheoryData<string, string> RootsWithKeptAcls => new(ReleasedFiles.Since("0.8.0"), ["/vault", "/billing"]);
@@ -277,7 +284,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         await using PartitionInstances instances = new(path: "/work/tenants");
         PartitionerDescription recorded = await DescribeAsync();
 
-        instances.Start(client, ["initech"]);
+        _ = instances.Start(client, ["initech"]);
         await instances.UntilCountsAsync(1);
         PartitionerDescription extended = await DescribeAsync();
 
@@ -308,12 +315,8 @@ public sealed class ReleasedDataTests : IAsyncDisposable
     [MemberData(nameof(ReleasesWithNotes))]
     public async Task A_report_of_an_earlier_release_names_the_options_that_another_root_breaks(string release)
     {
-        const string Reports = "/:config-status/%2Frejected%2Fown";
-        CoordinationClient client = await OpenAsync(release);
+        InstanceReport report = await ReadReportAsync(release, "/:config-status/%2Frejected%2Fown");
 
-        Znode stored = (await client.TryGetAsync($"{Reports}/{Assert.Single((await client.GetChildrenAsync(Reports)).Names)}"))!;
-
-        InstanceReport report = InstanceReport.TryParse(stored.Data.Span)!;
         Assert.Null(report.Rejection);
         Assert.Equal("Limits", Assert.Single(report.RejectedElsewhere!));
     }
@@ -328,6 +331,118 @@ public sealed class ReleasedDataTests : IAsyncDisposable
         await new ConfigurationWriter(client, root).SetAsync("Password", "second");
 
         Assert.Equal(new Acl(Permissions.All, "ip", "127.0.0.1"), Assert.Single((await client.GetAclAsync($"{root}/Password")).Entries));
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithAttemptsAndLists))]
+    public async Task Queue_attempts_of_an_earlier_release_show_failures_crashes_and_the_consumer(string release)
+    {
+        var queues = new QueueSurvey(await OpenAsync(release));
+
+        (QueueItemStatus failed, QueueItemStatus crashed, QueueItemStatus running) =
+            (await ReadAsync("failed"), await ReadAsync("crashed"), await ReadAsync("running"));
+
+        Assert.Equal((1, "System.IO.IOException", null), (failed.Record?.Failures, failed.Record?.Exception, failed.DelayedUntil));
+        Assert.Equal((2, 2, true), (crashed.Attempts, crashed.Record?.Suspects?.Length, crashed.DelayedUntil > crashed.FirstAttempt));
+        Assert.Equal((0, "/attempts/locks"), (running.Attempts, running.Lock.Parent.Value));
+        Assert.NotNull(running.Record?.Running);
+        Assert.NotNull(running.Consumer);
+
+        async Task<QueueItemStatus> ReadAsync(string queue) =>
+            (await queues.ReadItemAsync($"/attempts/{queue}/queue-0000000000", CancellationToken.None))!;
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithAttemptsAndLists))]
+    public async Task Completing_an_item_that_failed_or_crashed_in_an_earlier_release_deletes_its_attempts(string release)
+    {
+        CoordinationClient client = await OpenAsync(release);
+        using CancellationTokenSource timeout = new(Hang.Limit);
+
+        foreach (string name in (string[])["failed", "crashed"])
+        {
+            await foreach (IQueueItem item in client.CreateQueue($"/attempts/{name}").TakeAsync(timeout.Token).Take(1))
+            {
+                await using (item)
+                    Assert.Equal((name, true), (Encoding.UTF8.GetString(item.Data.Span), await item.CompleteAsync()));
+            }
+
+            Assert.Null(await client.ExistsAsync($"/attempts/{name}-attempts/of-queue-0000000000"));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(LayoutsWithLists))]
+    public async Task Whole_lists_of_an_earlier_release_drop_the_local_elements(string release, ConfigurationLayout layout)
+    {
+        await OpenAsync(release);
+
+        AssertWholeLists(layout, fallbackDirectory: null);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithAttemptsAndLists))]
+    public async Task An_application_finds_its_whole_lists_in_the_fallback_directory_of_an_earlier_release(string release)
+    {
+        _directory = ReleasedFiles.Copy(release, "fallback");
+        _server = await EmbeddedServer.StartAsync();
+
+        AssertWholeLists(ConfigurationLayout.KeyPerZnode, _directory.Path);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithAttemptsAndLists))]
+    public async Task A_report_of_an_earlier_release_names_the_keys_that_cause_its_rejection(string release)
+    {
+        InstanceReport report = await ReadReportAsync(release, "/:config-status/%2Frejected%2Fshared");
+
+        RejectionCause cause = Assert.Single(report.Causes!)!;
+        Assert.Equal(("Limits", "Limits:Orders", true), (cause.Options, Assert.Single(cause.Keys), cause.IsInvalid));
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithAttemptsAndLists))]
+    public async Task A_run_that_was_canceled_in_an_earlier_release_is_not_a_failure(string release)
+    {
+        ScheduledJobStatus reindex = (await new ScheduledJobManager(await OpenAsync(release)).GetAsync("reindex"))!;
+
+        Assert.Equal(ScheduledJobOutcome.Canceled, Assert.Single(reindex.Runs).Outcome);
+        Assert.Null(reindex.LastFailure);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithAttemptsAndLists))]
+    public async Task The_assignment_of_an_earlier_release_names_the_owners_of_a_fixed_list(string release)
+    {
+        CoordinationClient client = await OpenAsync(release);
+
+        PartitionOwners owners = await client.ObservePartitionOwners("/work/tenants").FirstAsync(static owners => owners.IsKnown).Timeout(Hang.Limit);
+
+        Assert.Equal(("worker-1", "worker-1"), (owners.OwnerOf("acme"), owners.OwnerOf("globex")));
+    }
+
+    /// <summary><c>Admins</c> and <c>Blocked</c> are whole lists, and <c>Hosts:0</c> is a single key.</summary>
+    private void AssertWholeLists(ConfigurationLayout layout, string? fallbackDirectory)
+    {
+        string[] lists = ["Admins", "Blocked", "Hosts"];
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop", EnvironmentName = "Production" });
+        builder.Configuration["Coordination:FallbackDirectory"] = fallbackDirectory;
+        builder.Configuration.AddInMemoryCollection(
+            from list in lists from index in "012" select KeyValuePair.Create($"{list}:{index}", (string?)"local"));
+        builder.AddCoordination(_server!.ConnectionString)
+            .AddConfiguration($"/lists/{layout}", source => (source.Layout, source.ConnectTimeout) = (layout, Hang.Limit));
+        using IHost host = builder.Build();
+
+        Assert.Equal(
+            ["b", "", "a local local"],
+            lists.Select(list => string.Join(' ', builder.Configuration.GetSection(list).GetChildren().Select(static element => element.Value))));
+    }
+
+    private async Task<InstanceReport> ReadReportAsync(string release, ZnodePath reports)
+    {
+        CoordinationClient client = await OpenAsync(release);
+        Znode stored = (await client.TryGetAsync(reports / Assert.Single((await client.GetChildrenAsync(reports)).Names)))!;
+        return InstanceReport.TryParse(stored.Data.Span)!;
     }
 
     private void AssertConfiguration(string? fallbackFile)
