@@ -5,8 +5,8 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=0.10.0
-release=2e45191c51b42be5bbe0bdf3b7d35059f8e5db4d
+version=0.11.0
+release=b9dfb9d2289ad39decd1d78999d80f986c2fb04c
 output=$PWD/artifacts/release/$version
 missing=()
 for project in Server Recipes "$@"; do

@@ -23,7 +23,7 @@ internal sealed class SdkBuild
 
     public static Option<string?> BesideOption()
     {
-        var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.10.0." };
+        var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.11.0." };
         option.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), "Coordination.Caching.dll")))

@@ -12,7 +12,7 @@ internal static class ServerVersion
     /// The build date in the version text, where tools expect one. It is a constant so that builds are reproducible. Update it when the
     /// version changes.
     /// </summary>
-    private const string Date = "2027-01-05 00:00 UTC";
+    private const string Date = "2027-01-09 00:00 UTC";
 
     /// <summary>The text that <c>srvr</c>, <c>stat</c>, <c>mntr</c> and <c>envi</c> show.</summary>
     public static string Full { get; } = $"{Release}-{typeof(ServerVersion).Assembly.GetName().Version!.ToString(3)}, built on {Date}";

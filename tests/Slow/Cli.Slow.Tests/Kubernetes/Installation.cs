@@ -84,8 +84,8 @@ internal sealed class Installation : IAsyncDisposable
     public async Task InstallAsync(int replicas, string? chart = null, params string[] values)
     {
         // The schema of a released chart does not know all of the values.
-        string option = chart is not null && chart != Chart ? "--skip-schema-validation" : HelmChart.Open;
-        await HelmAsync(["install", "zk", chart ?? Chart, option, .. Values(replicas), .. values.Select(static value => $"--set={value}")]);
+        string[] options = chart is not null && chart != Chart ? ["--skip-schema-validation", HelmChart.Open] : [HelmChart.Open];
+        await HelmAsync(["install", "zk", chart ?? Chart, .. options, .. Values(replicas), .. values.Select(static value => $"--set={value}")]);
         await ServesAsync(replicas);
     }
 

@@ -21,7 +21,7 @@ public sealed class TlsChoiceTests(ControlPlane plane) : IDisposable
     [InlineData(ClientTls)]
     public async Task An_installation_of_the_latest_release_upgrades_without_a_choice(string values)
     {
-        await SucceedAsync("install", "zk", ReleasedBuild.Chart, "--create-namespace", "--set", values);
+        await SucceedAsync("install", "zk", ReleasedBuild.Chart, "--create-namespace", HelmChart.Open, "--set", values);
         string before = await ConfigurationAsync();
 
         await SucceedAsync("upgrade", "zk", Installation.Chart, "--reuse-values");
@@ -29,7 +29,7 @@ public sealed class TlsChoiceTests(ControlPlane plane) : IDisposable
 
         string after = await ConfigurationAsync();
         Assert.Contains("\nsslQuorum=false\n", after, StringComparison.Ordinal);
-        Assert.Equal(before, after.Replace("sslQuorum=false\n", "", StringComparison.Ordinal));
+        Assert.Equal(before, after);
     }
 
     [Theory]

@@ -91,7 +91,7 @@ public abstract class ReadmeExampleTests(ReadmePrograms programs) : IAsyncLifeti
         await StartAsync(Programs.PathOf("Election"));
         await _instances[0].WaitForTextAsync(Elected, Hang.Limit, Cancellation);
         await StartAsync(Programs.PathOf("Election"));
-        await WaitForChildrenAsync(Programs.ElectionPath, 2);
+        await WaitForChildrenAsync("leaders/invoices", 2);
         Assert.DoesNotContain(Elected, _instances[1].Output, StringComparison.Ordinal);
 
         Assert.True(await _instances[0].StopAsync(Hang.Limit));

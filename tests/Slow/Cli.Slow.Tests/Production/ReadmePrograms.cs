@@ -17,8 +17,8 @@ public class ReadmePrograms : IAsyncLifetime
 
     private readonly TempDirectory _directory = new("readme-");
 
-    /// <summary>The path of the election in the example <c>Election</c>.</summary>
-    public virtual string ElectionPath => "leaders/invoices";
+    /// <summary>The folder with the README and the docs that have the examples.</summary>
+    protected virtual string DocsRoot => RepositoryRoot.Combine();
 
     public async ValueTask InitializeAsync()
     {
@@ -57,25 +57,25 @@ public class ReadmePrograms : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    protected virtual string[] ReadPrograms()
+    private string[] ReadPrograms()
     {
-        string[] readme = ExamplesOn(RepositoryRoot.Combine("README.md"));
-        string[] configuration = ExamplesOn(RepositoryRoot.Combine("docs/recipes/configuration.md"));
+        string[] readme = ExamplesOn("README.md");
+        string[] configuration = ExamplesOn("docs/recipes/configuration.md");
         return
         [
             // The page's work takes long enough for a person to send a second request.
-            ExamplesOn(RepositoryRoot.Combine("docs/getting-started.md"))[0].Replace("FromSeconds(15)", "FromSeconds(1)", StringComparison.Ordinal),
+            ExamplesOn("docs/getting-started.md")[0].Replace("FromSeconds(15)", "FromSeconds(1)", StringComparison.Ordinal),
             readme[0],
 
             // The page's second example is the Rx subscription, which belongs before the end of the program.
             configuration[0].Replace("app.Run();", configuration[1] + "app.Run();", StringComparison.Ordinal),
-            ExamplesOn(RepositoryRoot.Combine("docs/recipes/leadership.md"))[0],
-            ExamplesOn(RepositoryRoot.Combine("docs/recipes/discovery.md"))[0],
+            ExamplesOn("docs/recipes/leadership.md")[0],
+            ExamplesOn("docs/recipes/discovery.md")[0],
             .. readme.Skip(1).Select(static program => Usings + program),
         ];
     }
 
-    private static string[] ExamplesOn(string file) => Blocks(File.ReadAllText(file), "csharp");
+    private string[] ExamplesOn(string page) => Blocks(File.ReadAllText(Path.Combine(DocsRoot, page)), "csharp");
 
     private static string[] Blocks(string page, string language) =>
         [.. page.Split($"```{language}\n").Skip(1).Select(static block => block.Split("```")[0])];
@@ -117,15 +117,9 @@ public class ReadmePrograms : IAsyncLifetime
     private Task<string> DotnetAsync(params string[] arguments) => ProcessRunner.CheckAsync(
         "dotnet", [.. arguments, "-nodeReuse:false"], new() { WorkingDirectory = _directory.Path, Timeout = Hang.Limit * 3 }, Cancellation);
 
-    /// <summary>The examples of the latest release, whose README has all of them, on the current packages.</summary>
+    /// <summary>The examples of the latest release, on the current packages.</summary>
     public sealed class Released : ReadmePrograms
     {
-        public override string ElectionPath => "leaders/scheduler";
-
-        protected override string[] ReadPrograms() =>
-        [
-            .. ExamplesOn(Path.Combine(ReleasedBuild.Source, "README.md"))
-                .Select(static (program, i) => i == 0 ? program : $"{Usings}using System.Reactive.Linq;\n{program}"),
-        ];
+        protected override string DocsRoot => ReleasedBuild.Source;
     }
 }

@@ -38,7 +38,7 @@ public sealed class LockLeaderChangeTests
             await probe.SyncAsync("/");
             _requests.Clear();
             await (await probe.CreateLock($"/locks/{Guid.NewGuid():N}").AcquireAsync()).DisposeAsync();
-            Assert.Equal(kind == other, _requests.Contains(OpCode.CreateContainer));
+            Assert.Equal(kind == MemberKind.Apache, _requests.Contains(OpCode.CreateContainer));
             await AssertLateEntryKeepsItsPlaceAsync(ensemble.Members[0]);
         }
 
