@@ -39,7 +39,7 @@ internal sealed class ConfigDiffCommand : ConfigCommand
         {
             SettingFile file = await SettingFile.ReadAsync(call, name, cancellationToken);
             StoredConfiguration stored = await (await OpenStoreAsync()).ReadStoredAsync(cancellationToken);
-            changes = ConfigurationKeyChange.Between(SettingStore.RequireValid(stored.Snapshot).Content, file.Content);
+            changes = ConfigurationKeyChange.Between(SettingStore.RequireValid(stored.Snapshot).Content, stored.WithStoredSpelling(file.Content));
         }
 
         call.Output.Result(changes, changes.SelectMany(SettingKeys.ToDiff));

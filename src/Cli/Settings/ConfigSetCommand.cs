@@ -65,6 +65,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             (byte[] bytes, string name) = (await call.ReadFileAsync(file, MaxValueBytes, cancellationToken), InputFile.NameOf(file));
             value = (call.Get(_section) ? InputFile.DecodeJson(bytes, name) : InputFile.Decode(bytes, name)) switch
             {
+                "" or "\n" or "\r\n" when !call.Get(_section) => throw CliException.Usage($"{name} is empty. To store an empty value, pass \"\" as the value."),
                 [.. var line, '\r', '\n'] => line,
                 [.. var line, '\n'] => line,
                 var text => text,
@@ -161,23 +162,14 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
             call.Output.Note($"'{key}' counts as a single value. To store a JSON list or object as a section, pass --section.");
     }
 
+    /// <summary>Users may type <c>__</c>, <c>/</c> or <c>.</c> instead of <c>:</c>, but those are ordinary characters in a key.</summary>
     private static void WarnOfLookalike(Invocation call, StoredConfiguration stored, string key)
-    {
-        if (FindLookalike(stored.Snapshot.Values, key) is { } meant)
-            call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
-    }
-
-    /// <summary>
-    /// Finds an existing key that differs only in its separators. Users may type <c>__</c>, <c>/</c> or <c>.</c> instead of <c>:</c>, but
-    /// those are ordinary characters in a key.
-    /// </summary>
-    private static string? FindLookalike(IReadOnlyDictionary<string, string?> stored, string key)
     {
         static string Normalize(string text) => text.Replace("__", ":", StringComparison.Ordinal).Replace('/', ':').Replace('.', ':');
 
         string normalized = Normalize(key);
-        return stored.ContainsKey(key)
-            ? null
-            : stored.Keys.FirstOrDefault(other => string.Equals(Normalize(other), normalized, StringComparison.OrdinalIgnoreCase));
+        if (!stored.Snapshot.Values.ContainsKey(key)
+            && stored.Snapshot.Values.Keys.FirstOrDefault(other => Normalize(other).Equals(normalized, StringComparison.OrdinalIgnoreCase)) is { } meant)
+            call.Output.Warning($"'{key}' is a new key, and '{meant}' is unchanged. Only ':' separates sections.");
     }
 }

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
@@ -16,7 +15,7 @@ internal sealed record SettingFile(string Text, string Name)
     private const int MaxKeyCharacters = 4 * MaxBytes;
 
     /// <summary>The keys. They need far more memory than the text, so a command that stores them calls <see cref="ContentFor"/> first.</summary>
-    public ConfigurationValues Content => field ??= Flatten();
+    public ConfigurationValues Content => field ??= ConfigurationSnapshot.TryParse(Text, Name, out string? error) ?? throw CliException.Usage(error!);
 
     public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken)
     {
@@ -40,16 +39,7 @@ internal sealed record SettingFile(string Text, string Name)
     public ConfigurationValues ContentFor(StoredConfiguration stored)
     {
         RequestRoom.Require(stored, Text);
-        return Content;
-    }
-
-    private ConfigurationValues Flatten()
-    {
-        var source = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
-        var parsed = ConfigurationSnapshot.From(source, [new(source.Root, Encoding.UTF8.GetBytes(Text), Stat: default)]);
-        return parsed.Error is { } error
-            ? throw CliException.Usage(error.Replace($"The data of {source.Root}", Name, StringComparison.Ordinal))
-            : parsed.Content;
+        return stored.WithStoredSpelling(Content);
     }
 
     /// <summary>Returns the total length of all keys. It can far exceed the file size, because keys repeat their section names.</summary>

@@ -1,9 +1,6 @@
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
-using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Recipes;
 using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
@@ -42,7 +39,7 @@ internal static class ValueCheck
     public static IEnumerable<string> FindWarnings(string? before, string after)
     {
         if (before is not null && KindOf(before) == JsonValueKind.Object && KindOf(after) == JsonValueKind.Object)
-            return DocumentWarnings(Parse("/document", before).Values, Parse("/document", after).Values).Take(10);
+            return KeysOf(before) is { } old && KeysOf(after) is { } keys ? DocumentWarnings(old, keys).Take(10) : [];
 
         List<string> warnings = [];
         if (LostType(before, after) is { } type)
@@ -56,7 +53,7 @@ internal static class ValueCheck
 
     /// <summary>Returns the keys of a value that is a JSON document, or null.</summary>
     public static IReadOnlyDictionary<string, string?>? KeysOf(string text) =>
-        LooksLikeDocument(text) && Parse("/document", text) is { Error: null } document ? document.Values : null;
+        LooksLikeDocument(text) ? ConfigurationSnapshot.TryParse(text, "The value", out _)?.Keys : null;
 
     private static IEnumerable<string> DocumentWarnings(IReadOnlyDictionary<string, string?> before, IReadOnlyDictionary<string, string?> after) =>
         from pair in after
@@ -69,15 +66,8 @@ internal static class ValueCheck
 
     private static bool IsBrokenDocument(string text) => LooksLikeDocument(text) && KindOf(text) == JsonValueKind.Undefined;
 
-    private static string? DocumentError(ZnodePath path, string text) => Parse(path, text).Error;
-
-    private static ConfigurationSnapshot Parse(ZnodePath path, string text)
-    {
-        byte[] data = Encoding.UTF8.GetBytes(text);
-        return ConfigurationSnapshot.From(
-            new CoordinationConfigurationSource { Root = path.Value, Layout = ConfigurationLayout.JsonDocument },
-            [new Znode(path, data, default(ZnodeStat) with { Czxid = 1, DataLength = data.Length })]);
-    }
+    private static string? DocumentError(ZnodePath path, string text) =>
+        ConfigurationSnapshot.TryParse(text, $"The data of {path}", out string? error) is null ? error : null;
 
     private static JsonValueKind KindOf(string text)
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -94,4 +95,14 @@ public sealed class ConfigurationSnapshot
     /// <param name="path">The path of the znode.</param>
     /// <returns>The key, or <see langword="null"/> if the source ignores the znode or reads it as a JSON document.</returns>
     public string? GetKey(ZnodePath path) => _keys.KeyOf(path);
+
+    /// <summary>Returns the keys of a JSON document, or null and an error that starts with <paramref name="name"/>.</summary>
+    internal static ConfigurationValues? TryParse(string json, string name, out string? error)
+    {
+        var source = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
+        ConfigurationSnapshot parsed = From(source, [new(source.Root, Encoding.UTF8.GetBytes(json), Stat: default)]);
+        error = parsed.Error?.Replace($"The data of {source.Root}", name, StringComparison.Ordinal)
+            .Replace($"The JSON in {source.Root}", name, StringComparison.Ordinal);
+        return error is null ? parsed.Content : null;
+    }
 }

@@ -52,10 +52,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     {
         KeyShapes.RequireUnmixed(plan);
         var commit = new ConfigurationCommit(plan, await ReadReplacedAsync(cancellationToken));
-        if (plan.Warning is { } slip)
-            _warnings.Add(slip);
-        if (KeyShapes.WarningOf(plan) is { } mixed)
-            _warnings.Add(mixed);
+        _warnings.AddRange(new[] { plan.Warning, KeyShapes.WarningOf(plan), KeyShapes.FlagWarningOf(plan, plan.Assigned) }.OfType<string>());
         if (commit.Replaced.Count == 0)
             return (commit, []);
         if (plan.Before.Head.Warning is { } warning)

@@ -35,17 +35,25 @@ internal static class KeyShapes
         return Describe(withChildren.Union(withValue, StringComparer.OrdinalIgnoreCase));
     }
 
-    private static string? Describe(IEnumerable<string> keys)
-    {
-        string[] mixed = [.. keys.Order(StringComparer.OrdinalIgnoreCase)];
-        if (mixed.Length == 0)
-            return null;
+    /// <summary>Returns the plan, or throws if it sets a feature flag to a value that is neither empty nor a Boolean.</summary>
+    public static ConfigurationPlan RequireBooleanFlags(ConfigurationPlan plan) => FlagWarningOf(plan, AssignedBy(plan)) is { } problem
+        ? throw new CoordinationException(ErrorCode.BadArguments, $"{problem} Nothing was changed.", plan.Before.Root)
+        : plan;
 
-        string names = string.Join(", ", mixed.Take(MaxNamed).Select(static key => $"'{InstanceReport.Clean(key)}'"));
-        string more = mixed.Length > MaxNamed ? Invariant($" and {mixed.Length - MaxNamed} more") : "";
-        return $"{names}{more} {(mixed.Length == 1 ? "has" : "have")} both a value and child keys, so applications may ignore this change. "
-            + "To keep only what you set, use 'config set' or 'config import' with --replace-shape.";
-    }
+    public static string? FlagWarningOf(ConfigurationPlan plan, IEnumerable<string> keys) => keys.Where(key =>
+        "FeatureManagement".Equals(ConfigurationPath.GetParentPath(key), StringComparison.OrdinalIgnoreCase)
+        && plan.After.Values.GetValueOrDefault(key) is [_, ..] value && !bool.TryParse(value, out _)).ToArray() is [_, ..] flags
+        ? $"{Name(flags)} must be true or false, because any other value turns a feature flag off."
+        : null;
+
+    private static string? Describe(IEnumerable<string> keys) => keys.ToArray() is [_, ..] mixed
+        ? $"{Name(mixed)} {(mixed.Length == 1 ? "has" : "have")} both a value and child keys, so applications may ignore this change. "
+            + "To keep only what you set, use 'config set' or 'config import' with --replace-shape."
+        : null;
+
+    private static string Name(string[] keys) =>
+        string.Join(", ", keys.Order(StringComparer.OrdinalIgnoreCase).Take(MaxNamed).Select(static key => $"'{InstanceReport.Clean(key)}'"))
+        + (keys.Length > MaxNamed ? Invariant($" and {keys.Length - MaxNamed} more") : "");
 
     /// <summary>Returns a warning if a section's new keys all start with its name again, as those of an export do, or null.</summary>
     public static string? RepeatedNameWarningOf(string section, string[] keys)

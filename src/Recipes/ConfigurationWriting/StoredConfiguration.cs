@@ -9,6 +9,8 @@ namespace Coordination.Recipes;
 /// <remarks>Its methods plan a change without contacting the server. Pass the plan to <see cref="ConfigurationWriter.CommitAsync"/>.</remarks>
 public sealed class StoredConfiguration
 {
+    private static readonly string[] Booleans = [bool.TrueString, bool.FalseString];
+
     internal StoredConfiguration(CoordinationConfigurationSource source, ConfigurationSnapshot all, HistoryHead head)
     {
         (Source, Root, Head) = (source, all.Roots[^1], head);
@@ -58,13 +60,17 @@ public sealed class StoredConfiguration
     /// <returns>The plan.</returns>
     /// <exception cref="ArgumentException">The key has more than 100 levels.</exception>
     /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
-    /// <exception cref="CoordinationException">Applications could not read the result back.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result back, or a feature flag is not a Boolean.</exception>
     public ConfigurationPlan PlanSet(string key, string? value)
     {
         ArgumentNullException.ThrowIfNull(key);
+
+        // .NET reads a JSON Boolean as True or False, so only those spellings are written without quotes. A string stays a string.
+        if (Source.Layout == ConfigurationLayout.JsonDocument && Snapshot.Values.GetValueOrDefault(key) is null or "True" or "False")
+            value = Array.Find(Booleans, boolean => boolean.Equals(value, StringComparison.OrdinalIgnoreCase)) ?? value;
         return ConfigurationKeys.DepthViolation(key) is { } tooDeep
             ? throw new ArgumentException(OneLine(tooDeep), nameof(key))
-            : Plan(Merge(ValidKeys(), new(StringComparer.OrdinalIgnoreCase) { [key] = value }), [key], document: null, guarded: []);
+            : KeyShapes.RequireBooleanFlags(Plan(Merge(ValidKeys(), Copy([new(key, value)])), [key], document: null, guarded: []));
     }
 
     /// <summary>Plans to replace a section: it gets the given keys, and loses all others.</summary>
@@ -74,7 +80,7 @@ public sealed class StoredConfiguration
     /// <returns>The plan. Its commit fails if one of the section's stored keys has changed.</returns>
     /// <exception cref="ArgumentException">A key is outside the section, has more than 100 levels, or differs from another only in case.</exception>
     /// <exception cref="InvalidDataException">Applications cannot read the stored data.</exception>
-    /// <exception cref="CoordinationException">Applications could not read the result back.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result back, or a feature flag is not a Boolean.</exception>
     public ConfigurationPlan PlanSetSection(string section, IReadOnlyDictionary<string, string?> values)
     {
         ArgumentNullException.ThrowIfNull(section);
@@ -104,7 +110,7 @@ public sealed class StoredConfiguration
         ConfigurationPlan plan = Plan(Merge(KeysWithout(section), Copy(values)), [.. values.Keys], document: null, guarded, lists);
         plan.Warning = KeyShapes.RepeatedNameWarningOf(
             section, [.. values.Keys.Where(static key => !key.Contains(ConfigurationValues.ListMark, StringComparison.Ordinal))]);
-        return plan;
+        return KeyShapes.RequireBooleanFlags(plan);
 
         bool IsInside(string key) => KeySections.IsAtOrUnder(key, section);
     }
@@ -131,24 +137,24 @@ public sealed class StoredConfiguration
         ArgumentNullException.ThrowIfNull(json);
         json = json.TrimStart('\ufeff');
         RequestRoom.Require(this, json);
-        var asDocument = new CoordinationConfigurationSource { Layout = ConfigurationLayout.JsonDocument };
-        var file = ConfigurationSnapshot.From(asDocument, [new(asDocument.Root, Encoding.UTF8.GetBytes(json), Stat: default)]);
-        if (file.Error is { } error)
-            throw new ArgumentException(
-                OneLine(error.Replace($"The data of {asDocument.Root}", "The document", StringComparison.Ordinal)), nameof(json));
+        ConfigurationValues file = ConfigurationSnapshot.TryParse(json, "The document", out string? error)
+            ?? throw new ArgumentException(OneLine(error!), nameof(json));
+
+        // Pruning stores a JSON document as it is written.
+        file = prune && Source.Layout == ConfigurationLayout.JsonDocument ? file : WithStoredSpelling(file);
         if (prune)
-            return Plan(Copy(file.Values), file.Values.Keys, json, Znodes.Keys, file.Content.Lists);
+            return Plan(Copy(file.Keys), file.Keys.Keys, json, Znodes.Keys, file.Lists);
 
         Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !IsReplaced(pair.Key)));
-        IEnumerable<string> lists = file.Content.Lists.Concat(Snapshot.Content.Lists.Where(list => !IsReplaced(list)));
+        IEnumerable<string> lists = file.Lists.Concat(Snapshot.Content.Lists.Where(list => !IsReplaced(list)));
 
         // Ignore an empty object in the imported document if its section already has keys.
         HashSet<string> sections = KeySections.SectionsOf(kept.Keys);
-        sections.ExceptWith(KeySections.SectionsOf(file.Values.Keys).Concat(kept.Keys));
-        Dictionary<string, string?> added = Copy(file.Values.Where(pair => !string.IsNullOrEmpty(pair.Value) || !sections.Contains(pair.Key)));
+        sections.ExceptWith(KeySections.SectionsOf(file.Keys.Keys).Concat(kept.Keys));
+        Dictionary<string, string?> added = Copy(file.Keys.Where(pair => !string.IsNullOrEmpty(pair.Value) || !sections.Contains(pair.Key)));
         return Plan(Merge(kept, added), added.Keys, Snapshot.Values.Count == 0 ? json : null, added.Keys.SelectMany(Snapshot.GetPaths), lists);
 
-        bool IsReplaced(string key) => KeySections.ElementsOf(key).Any(element => element.Contains(':') && file.Content.Lists.Contains(KeyReads.ParentOf(element)));
+        bool IsReplaced(string key) => KeySections.ElementsOf(key).Any(element => element.Contains(':') && file.Lists.Contains(KeyReads.ParentOf(element)));
     }
 
     /// <summary>Plans to replace the data of one znode, or to create it with its parents. The data is stored exactly as it is given.</summary>
@@ -156,13 +162,13 @@ public sealed class StoredConfiguration
     /// <param name="data">The data.</param>
     /// <returns>The plan.</returns>
     /// <exception cref="ArgumentException">The znode is not part of this configuration.</exception>
-    /// <exception cref="CoordinationException">Applications could not read the result.</exception>
+    /// <exception cref="CoordinationException">Applications could not read the result, or a feature flag is not a Boolean.</exception>
     public ConfigurationPlan PlanSetZnode(ZnodePath path, ReadOnlyMemory<byte> data)
     {
         if (!Contains(path))
             throw new ArgumentException(OneLine($"{path} is not part of the configuration under {Root}."), nameof(path));
         RequestRoom.Require(data.Length, MaxRequestSize, path);
-        return PlanZnodes(new() { [path] = new(data.ToArray(), Acl: null) }, mayMixShapes: false);
+        return KeyShapes.RequireBooleanFlags(PlanZnodes(new() { [path] = new(data.ToArray(), Acl: null) }, mayMixShapes: false));
     }
 
     /// <summary>Plans to delete one znode that has no children.</summary>
@@ -180,6 +186,11 @@ public sealed class StoredConfiguration
     }
 
     internal bool Contains(ZnodePath path) => path.IsAtOrBelow(Root) && !RolloutPaths.IsReserved(path);
+
+    /// <summary>Gives a file's Booleans their stored spelling, because .NET reads <c>true</c> from JSON as <c>True</c>.</summary>
+    internal ConfigurationValues WithStoredSpelling(ConfigurationValues file) => file.Keys
+        .Where(pair => Booleans.Contains(pair.Value) && string.Equals(pair.Value, Snapshot.Values.GetValueOrDefault(pair.Key), StringComparison.OrdinalIgnoreCase))
+        .Aggregate(file, (values, pair) => values.With(pair.Key, Snapshot.Values[pair.Key]));
 
     /// <summary>Extends a plan to remove some keys.</summary>
     internal ConfigurationPlan PlanWithout(ConfigurationPlan plan, HashSet<string> keys)

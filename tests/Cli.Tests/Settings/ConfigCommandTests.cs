@@ -295,6 +295,51 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         Assert.Equal(["A=1", "config:Db:Password=secret"], (await ConfigAsync("get", "--root", "/")).Lines);
     }
 
+    [Theory]
+    [InlineData("", "-")]
+    [InlineData("", "value.txt")]
+    [InlineData("\ufeff", "value.txt")]
+    [InlineData("\n", "-")]
+    [InlineData("\ufeff\r\n", "value.txt")]
+    public async Task A_file_without_a_value_is_refused_but_an_empty_argument_is_stored(string text, string file)
+    {
+        await ConfigAsync("set", "Db:Password", "secret");
+        await File.WriteAllTextAsync(_tool.Directory.Combine("value.txt"), text);
+
+        (await _tool.WithInput(text).RunAsync("config", "set", "Db:Password", "--file", file)).Expect(ExitCodes.Usage, "is empty");
+
+        Assert.Equal(["Db:Password=secret"], (await ConfigAsync("get")).Lines);
+        await ConfigAsync("set", "Db:Password", "");
+        Assert.Equal(["Db:Password="], (await ConfigAsync("get")).Lines);
+    }
+
+    [Theory]
+    [InlineData("keys", "true", "true", false)]
+    [InlineData("keys", "FALSE", "false", false)]
+    [InlineData("json", "true", "true", false)]
+    [InlineData("spring", "false", "false", false)]
+    [InlineData("keys", "true", "false", true)]
+    [InlineData("json", "false", "true", true)]
+    [InlineData("keys", "true", "\"TRUE\"", true)]
+    [InlineData("keys", "yes", "\"Yes\"", true)]
+    public async Task A_Boolean_in_a_file_equals_each_stored_spelling_of_it(string layout, string stored, string literal, bool differs)
+    {
+        string file = $$"""{"S": {"X": {{literal}} } }""";
+        string[][] writes = [["import", "-"], ["import", "-", "--prune"], ["set", "S", $$"""{"X": {{literal}} }""", "--section"]];
+        foreach (string[] write in writes)
+        {
+            await ConfigAsync("set", "S:X", stored, "--layout", layout);
+            (await DiffAsync()).Expect(differs ? ExitCodes.CheckFailed : ExitCodes.Success);
+
+            CommandResult written = await _tool.WithInput(file).SucceedAsync(["config", .. write, "--layout", layout]);
+
+            Assert.Equal(differs, written.Output.Contains("~ S:X", StringComparison.Ordinal));
+            (await DiffAsync()).Expect(ExitCodes.Success);
+        }
+
+        Task<CommandResult> DiffAsync() => _tool.WithInput(file).RunAsync("config", "diff", "-", "--layout", layout);
+    }
+
     [Fact]
     public async Task Watch_prints_each_transaction_as_one_event()
     {

@@ -30,6 +30,32 @@ public sealed class ConfigurationShapeTests
         Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("save", new { path = "/config", key = "Flag:Other", text = "1" })).Status);
     }
 
+    [Theory]
+    [InlineData("yes", HttpStatusCode.UnprocessableEntity)]
+    [InlineData("true", HttpStatusCode.OK)]
+    [InlineData("", HttpStatusCode.OK)]
+    public async Task A_feature_flag_is_saved_only_if_it_is_empty_or_a_Boolean(string text, HttpStatusCode expected)
+    {
+        await using Site site = await Site.WritableAsync();
+        await site.CreateAsync("/config/FeatureManagement/Beta", "false");
+        await site.CreateAsync("/document", "{}");
+        Znode flag = (await site.Client.TryGetAsync("/config/FeatureManagement/Beta"))!;
+        Znode document = (await site.Client.TryGetAsync("/document"))!;
+        string json = JsonSerializer.Serialize(new { FeatureManagement = new { Beta = text } });
+
+        object[] changes =
+        [
+            new { path = "/config", key = "FeatureManagement:New", text },
+            new { path = flag.Path.Value, text, version = flag.Stat.Version, created = $"0x{flag.Stat.Czxid:x}" },
+            new { path = "/document", page = "/document", text = json, version = document.Stat.Version, created = $"0x{document.Stat.Czxid:x}" },
+        ];
+        foreach (object change in changes)
+        {
+            (HttpStatusCode status, string body) = await site.PostAsync("save", change);
+            Assert.Equal((expected, expected != HttpStatusCode.OK), (status, body.Contains("true or false", StringComparison.Ordinal)));
+        }
+    }
+
     [Fact]
     public async Task Editing_the_elements_of_a_whole_list_keeps_it_whole_and_lists_only_its_keys()
     {

@@ -11,6 +11,11 @@ public sealed class ConfigurationPlanTests
     [InlineData("{\n  // VAT\n  \"a\": 1, // percent\n  \"b\": true\n}", "A", "2", "{\n  // VAT\n  \"a\": 2, // percent\n  \"b\": true\n}")]
     [InlineData("{\r\n\t\"a\": \"1\" // c\r\n}", "b:0", "é", "{\r\n\t\"a\": \"1\", // c\r\n\t\"b\": {\r\n\t  \"0\": \"é\"\r\n\t}\r\n}")]
     [InlineData("""{"a": "1"}""", "a", "2", """{"a": "2"}""")]
+    [InlineData("""{"a": true}""", "a", "false", """{"a": false}""")]
+    [InlineData("""{"a": false}""", "a", "TRUE", """{"a": true}""")]
+    [InlineData("""{"a": 1}""", "b", "true", """{"a": 1, "b": true}""")]
+    [InlineData("""{"a": "false"}""", "a", "true", """{"a": "true"}""")]
+    [InlineData("""{"a": true}""", "a", " false", """{"a": " false"}""")]
     [InlineData("""{"a": [1, 2,]}""", "a:2", "007", """{"a": [1, 2, "007"]}""")]
     [InlineData("""{"a": [1]}""", "a:5", "True", "{\"a\": {\"0\": 1, \"5\": true}, \"$lists\": {\n    \"a\": null\n  }}")]
     [InlineData("""{"a:b": 1 /* , } */}""", "a:b", "x", """{"a:b": "x" /* , } */}""")]
@@ -41,8 +46,9 @@ public sealed class ConfigurationPlanTests
 
             layer = LayerOf(layout, [.. (removes ? layer.PlanRemove(key) : layer.PlanSet(key, value)).After.Znodes]);
 
+            bool isBoolean = layout == ConfigurationLayout.JsonDocument && value is "true" && before.GetValueOrDefault(key) is null or "True";
             Assert.Empty(layer.Snapshot.Warnings);
-            Assert.Equal((!removes, removes ? null : value), (layer.Snapshot.Values.TryGetValue(key, out string? stored), stored));
+            Assert.Equal((!removes, removes ? null : isBoolean ? "True" : value), (layer.Snapshot.Values.TryGetValue(key, out string? stored), stored));
             Assert.All(ConfigurationKeyChange.Between(before, layer.Snapshot.Values), change => Assert.True(
                 removes ? KeySections.IsAtOrUnder(change.Key, key)
                     : KeySections.IsAtOrUnder(key, change.Key) && (change.Key.Length == key.Length || string.IsNullOrEmpty(change.OldValue)),
