@@ -94,7 +94,7 @@ internal sealed class ChangeFixture : IAsyncDisposable
         foreach (int[] batch in Enumerable.Range(Size - count, count).Chunk(ChangesPerTransaction))
         {
             IZnodeTransaction transaction = batch.Aggregate(_writer.BeginTransaction(), AddChange);
-            if (!(await transaction.CommitAsync()).Committed)
+            if (!(await transaction.TryCommitAsync()).Committed)
                 throw new InvalidOperationException($"The server rejected a transaction under {Root}.");
         }
 

@@ -44,7 +44,7 @@ internal sealed class DashboardTree(List<CoordinationClient> clients, string roo
                 transaction.Create($"{root}/{path}", Encoding.UTF8.GetBytes(value), options);
             }
 
-            if (await transaction.CommitAsync() is { Committed: false } outcome)
+            if (await transaction.TryCommitAsync() is { Committed: false } outcome)
                 throw new InvalidOperationException($"Cannot fill the tree: {outcome.Error}.");
         }
 

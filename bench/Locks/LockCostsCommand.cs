@@ -110,7 +110,7 @@ internal static class LockCostsCommand
                 TransactionOutcome outcome = await client.BeginTransaction()
                     .Create(parent, default, container)
                     .Create(parent / $"_c_{Guid.NewGuid()}-lock-", default, contender)
-                    .CommitAsync();
+                    .TryCommitAsync();
                 return new BareHandle(client, outcome.Results[1].Path!);
             },
             client.Dispose);

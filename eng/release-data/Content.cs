@@ -38,7 +38,14 @@ internal static class Content
 
         await client.BeginTransaction().Check(root, 0).Create(root / "multi").Set(root / "multi", Bytes("committed"))
             .Create(root / "temporary").Delete(root / "temporary").CommitAsync();
-        await client.BeginTransaction().Create(root / "rolled-back").Check(root, 99).CommitAsync();
+        try
+        {
+            await client.BeginTransaction().Create(root / "rolled-back").Check(root, 99).CommitAsync();
+        }
+        catch (VersionMismatchException)
+        {
+            // The log must contain a failed transaction.
+        }
 
         ZnodePath quota = $"/zookeeper/quota{root}/limited";
         await client.CreateAsync(root / "limited");

@@ -36,7 +36,7 @@ internal sealed class Counter(ICoordinationClient client) : ElectedBackgroundSer
                 byte[] next = BitConverter.GetBytes(value + 1);
                 IZnodeTransaction write = client.BeginTransaction().GuardedBy(term);
                 write = value == 0 ? write.Create(count, next) : write.Set(count, next);
-                TransactionOutcome outcome = await write.CommitAsync(stoppingToken);
+                TransactionOutcome outcome = await write.TryCommitAsync(stoppingToken);
                 Console.WriteLine(outcome.Committed ? $"Counted to {value + 1}." : $"The server rejected the write: {outcome.Error}.");
             }
             catch (CoordinationException e) when (e is OutcomeUnknownException or ConnectionUnavailableException)

@@ -27,11 +27,11 @@ public sealed class FakeTests
     {
         var transaction = Substitute.For<IZnodeTransaction>();
         transaction.ReturnsForAll(transaction);
-        transaction.CommitAsync().Returns(new TransactionOutcome(Committed: false, []));
+        transaction.TryCommitAsync().Returns(new TransactionOutcome(Committed: false, []));
         var client = Substitute.For<ICoordinationClient>();
         client.BeginTransaction().Returns(transaction);
 
-        Assert.False((await client.BeginTransaction().Check("/orders/7", version: 3).Delete("/orders/7").CommitAsync()).Committed);
+        Assert.False((await client.BeginTransaction().Check("/orders/7", version: 3).Delete("/orders/7").TryCommitAsync()).Committed);
         transaction.Received().Delete("/orders/7");
     }
 

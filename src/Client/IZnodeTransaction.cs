@@ -101,7 +101,7 @@ public interface IZnodeTransaction
     /// <exception cref="SessionLostException">
     /// Ownership passed to <see cref="GuardedBy"/> is lost. The transaction was not sent.
     /// </exception>
-    ValueTask<TransactionOutcome> CommitAsync(CancellationToken cancellationToken = default);
+    ValueTask<TransactionOutcome> TryCommitAsync(CancellationToken cancellationToken = default);
 }
 
 /// <summary>The outcome of a transaction.</summary>

@@ -128,7 +128,7 @@ public static class ZnodeExtensions
         {
             try
             {
-                await client.BeginTransaction().Check(target, -1).CommitAsync(cancellationToken);
+                await client.BeginTransaction().Check(target, -1).TryCommitAsync(cancellationToken);
                 return;
             }
             catch (OutcomeUnknownException e)

@@ -61,16 +61,17 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
     }
 
     /// <inheritdoc/>
-    public async ValueTask<TransactionOutcome> CommitAsync(CancellationToken cancellationToken = default)
+    public async ValueTask<TransactionOutcome> TryCommitAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
         if (_committed)
             throw new InvalidOperationException("CommitAsync was already called on this transaction. Begin a new transaction.");
         _committed = true;
-        return await client.CallAsync(static (parts, transaction, token) => transaction.CommitAsync(parts.Operations, token), this, cancellationToken);
+        return await client.CallAsync(
+            static (parts, transaction, token) => transaction.TryCommitAsync(parts.Operations, token), this, cancellationToken);
     }
 
-    private async ValueTask<TransactionOutcome> CommitAsync(ZnodeOperations operations, CancellationToken cancellationToken)
+    private async ValueTask<TransactionOutcome> TryCommitAsync(ZnodeOperations operations, CancellationToken cancellationToken)
     {
         // Create a missing chroot first, so that a create of the root always fails with NodeExists.
         PathMap paths = operations.Paths;

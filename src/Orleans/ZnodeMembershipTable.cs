@@ -105,7 +105,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
                 IZnodeTransaction transaction = client.BeginTransaction();
                 if (stored.Heartbeat is { } heartbeat)
                     transaction.Delete(heartbeat.Path, heartbeat.Stat.Version);
-                return transaction.Delete(stored.Row.Path, stored.Row.Stat.Version).CommitAsync(cancellationToken);
+                return transaction.Delete(stored.Row.Path, stored.Row.Stat.Version).TryCommitAsync(cancellationToken);
             });
             ThrowUnlessCommittedOrConflict(outcome);
         }
@@ -199,7 +199,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
         TransactionOutcome outcome = await ResendAsync(() =>
         {
             attempts++;
-            return changeRow(client.BeginTransaction().Set(_znodes.Table, default, expected)).CommitAsync(cancellationToken);
+            return changeRow(client.BeginTransaction().Set(_znodes.Table, default, expected)).TryCommitAsync(cancellationToken);
         });
         ThrowUnlessCommittedOrConflict(outcome);
         if (outcome is { Error: ErrorCode.NoNode, FailedIndex: 0 })

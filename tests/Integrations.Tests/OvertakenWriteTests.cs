@@ -72,7 +72,7 @@ public sealed class OvertakenWriteTests : IClassFixture<ServerFixture>, IAsyncDi
         Task replacing = _proxy.BeforeRequestAsync(
             OpCode.SetData,
             holder.Path.Value,
-            () => _other.BeginTransaction().Delete(holder.Path).Create(holder.Path, "newer"u8.ToArray()).CommitAsync().AsTask());
+            () => _other.BeginTransaction().Delete(holder.Path).Create(holder.Path, "newer"u8.ToArray()).TryCommitAsync().AsTask());
 
         Assert.False(await LockBreaker.BreakAsync(client, holder.Path, holder.Stat.Czxid, Cancellation));
 

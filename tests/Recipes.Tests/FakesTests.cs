@@ -56,7 +56,7 @@ public sealed class FakesTests
 #pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
         client.TryGetAsync("/prices/tea").Returns(new ValueTask<Znode?>(znode));
         client.TrySetAsync("/prices/tea", default, 2).ReturnsForAnyArgs(new ValueTask<ZnodeStat?>((ZnodeStat?)null));
-        client.BeginTransaction().Check("/prices/tea", 3).CommitAsync().Returns(new ValueTask<TransactionOutcome>(new TransactionOutcome(true, [])));
+        client.BeginTransaction().Check("/prices/tea", 3).TryCommitAsync().Returns(new ValueTask<TransactionOutcome>(new TransactionOutcome(true, [])));
 #pragma warning restore CA2012
         client.Observe("/prices/tea").Returns(Observable.Return(new ZnodeView("/prices/tea", znode, Freshness.Live)));
         client.Session.Returns(new SessionInfo(1, TimeSpan.FromSeconds(6), server: null, CancellationToken.None));
@@ -64,7 +64,7 @@ public sealed class FakesTests
         Assert.Same(znode, await client.TryGetAsync("/prices/tea"));
         Assert.Null(await client.TryGetAsync("/prices/coffee"));
         Assert.Null(await client.TrySetAsync("/prices/tea", "300"u8.ToArray(), 2));
-        Assert.True((await client.BeginTransaction().Check("/prices/tea", 3).CommitAsync()).Committed);
+        Assert.True((await client.BeginTransaction().Check("/prices/tea", 3).TryCommitAsync()).Committed);
         Assert.Same(znode, (await client.Observe("/prices/tea").FirstAsync()).Current);
         Assert.Equal(1, client.Session.Id);
     }

@@ -46,7 +46,7 @@ internal sealed class BoardLeader(ICoordinationClient client) : ElectedBackgroun
                 byte[] next = Encoding.UTF8.GetBytes((ReadCount(counter) + 1).ToString(CultureInfo.InvariantCulture));
                 IZnodeTransaction write = client.BeginTransaction().GuardedBy(term);
                 write = counter is null ? write.Create(CounterPath, next) : write.Set(CounterPath, next);
-                if (!(await write.CommitAsync(cancellationToken)).Committed)
+                if (!(await write.TryCommitAsync(cancellationToken)).Committed)
                     return;
             }
             catch (CoordinationException e) when (e is OutcomeUnknownException or ConnectionUnavailableException)

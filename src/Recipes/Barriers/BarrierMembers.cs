@@ -73,7 +73,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     public async Task<bool> TryOpenAsync(ZnodePath counted, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         TransactionOutcome outcome = await context.Client.BeginTransaction()
-            .Check(counted, AnyVersion).Create(path / Ready, data).CommitAsync(cancellationToken);
+            .Check(counted, AnyVersion).Create(path / Ready, data).TryCommitAsync(cancellationToken);
 
         // If the create fails, another participant has opened the round.
         return outcome.Committed || outcome.FailedIndex == 1;
@@ -90,7 +90,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
             return false;
 
         TransactionOutcome outcome = await context.Client.BeginTransaction()
-            .Set(path, barrier.Data, children.Stat.Version).Delete(path / Ready).CommitAsync(cancellationToken);
+            .Set(path, barrier.Data, children.Stat.Version).Delete(path / Ready).TryCommitAsync(cancellationToken);
 
         // If only the delete fails, a Curator or kazoo participant has already deleted the ready znode, and the listing is still valid.
         if (outcome.Committed || outcome.Error is ErrorCode.BadVersion or ErrorCode.NoNode)

@@ -134,7 +134,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
 
         // The participant with the lowest name leaves last, so its znode exists for as long as the round lasts.
         TransactionOutcome outcome = await context.Client.BeginTransaction()
-            .Check(members.Own, -1).Check(inside[0], -1).Set(_ready, ready.Data).CommitAsync(cancellationToken);
+            .Check(members.Own, -1).Check(inside[0], -1).Set(_ready, ready.Data).TryCommitAsync(cancellationToken);
 
         // If an ACL denies the write, the participant enters without being recorded, as in Curator. The others then do not wait for it.
         return outcome.Error != ErrorCode.NoNode;

@@ -193,7 +193,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 transaction.Delete(revision / part);
 
             // Another writer may have deleted it first.
-            TransactionOutcome outcome = await transaction.Delete(revision).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await transaction.Delete(revision).TryCommitAsync(cancellationToken);
             if (outcome.Committed)
                 deleted++;
             else if (outcome.Error != ErrorCode.NoNode || await client.ExistsAsync(revision, cancellationToken) is not null)

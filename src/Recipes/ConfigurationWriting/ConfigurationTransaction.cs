@@ -289,7 +289,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             {
                 TransactionOutcome outcome = await steps
                     .Aggregate(client.BeginTransaction(), static (transaction, step) => step.AddTo(transaction))
-                    .CommitAsync(cancellationToken);
+                    .TryCommitAsync(cancellationToken);
                 return outcome.Committed || (send > 1 && await _history.ContainsAsync(revision!, cancellationToken)) ? null : outcome;
             }
             catch (CoordinationException e) when (e is OutcomeUnknownException || send > 1)

@@ -63,7 +63,7 @@ internal sealed class HistoryMove(ICoordinationClient client, ZnodePath root)
         _steps.Add(new(OpCode.Delete, directory, Version: stat.Version));
 
         IZnodeTransaction move = _steps.Aggregate(client.BeginTransaction(), static (transaction, step) => step.AddTo(transaction));
-        return (await move.CommitAsync(cancellationToken)).Committed ? target : directory;
+        return (await move.TryCommitAsync(cancellationToken)).Committed ? target : directory;
     }
 
     private async Task AddRevisionAsync(ZnodePath from, ZnodePath to, IReadOnlyList<Acl> inherited, CancellationToken cancellationToken)

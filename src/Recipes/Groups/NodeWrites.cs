@@ -87,7 +87,7 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
         {
             HasReplaced = true;
             IZnodeTransaction replacement = context.Client.BeginTransaction().Delete(path).Create(path, data, new() { Kind = _create.Kind });
-            if (!(await replacement.CommitAsync(cancellationToken)).Committed)
+            if (!(await replacement.TryCommitAsync(cancellationToken)).Committed)
                 throw;
         }
     }

@@ -39,7 +39,7 @@ internal sealed class QueueActions(QueueSurvey queues)
         for (ZnodePath? absent = force ? default(ZnodePath?) : item.Lock; ;)
         {
             IZnodeTransaction delete = Client.BeginTransaction().Delete(item.Path);
-            TransactionOutcome outcome = await (absent is { } path ? delete.Create(path).Delete(path) : delete).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await (absent is { } path ? delete.Create(path).Delete(path) : delete).TryCommitAsync(cancellationToken);
             if (outcome.Committed)
                 break;
             absent = outcome switch
@@ -57,7 +57,7 @@ internal sealed class QueueActions(QueueSurvey queues)
         QueueItemStatus after = await queues.ReadAttemptsAsync(item.Path, item.Stat, cancellationToken);
 
         // Ignore the outcome, because consumers remove a record that has no item.
-        await Client.BeginTransaction().Delete(AttemptRecord.PathOf(item.Path)).CommitAsync(cancellationToken);
+        await Client.BeginTransaction().Delete(AttemptRecord.PathOf(item.Path)).TryCommitAsync(cancellationToken);
         return $"Deleted {item.Path}." + ((after.Consumer ?? item.Consumer) is { } consumer ? $" {consumer} was working on it, and was not stopped." : "");
     }
 

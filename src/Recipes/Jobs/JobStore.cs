@@ -71,7 +71,7 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
                 write = znode is null ? write.Create(StatePath, after.ToBytes()) : write.Set(StatePath, after.ToBytes(), znode.Stat.Version);
                 if (after.Attempts != before?.Attempts)
                     write = attempts is null ? write.Create(AttemptsPath, after.Attempts.ToBytes()) : write.Set(AttemptsPath, after.Attempts.ToBytes());
-                outcome = await write.CommitAsync(lost);
+                outcome = await write.TryCommitAsync(lost);
                 if (outcome.Committed)
                     return after;
             }

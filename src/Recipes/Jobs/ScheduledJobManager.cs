@@ -156,7 +156,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
         write = hasAttempts
             ? write.Set(store.AttemptsPath, record.Attempts.ToBytes())
             : write.Create(store.AttemptsPath, record.Attempts.ToBytes(), new() { Acl = await AclOfStateAsync(store, cancellationToken) });
-        TransactionOutcome outcome = await write.CommitAsync(cancellationToken);
+        TransactionOutcome outcome = await write.TryCommitAsync(cancellationToken);
         return outcome.Error is ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.NodeExists
             ? outcome.Committed
             : throw new CoordinationException(outcome.Error, $"The server rejected the change of {store.Path}: {outcome.Error}.", store.Path);

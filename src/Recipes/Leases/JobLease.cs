@@ -119,7 +119,8 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
         {
             try
             {
-                return (await context.Client.BeginTransaction().GuardedBy(hold).Set(path, mark).CommitAsync(cancellationToken)).Committed;
+                return (await context.Client.BeginTransaction().GuardedBy(hold).Set(path, mark)
+                    .TryCommitAsync(cancellationToken)).Committed;
             }
             catch (SessionLostException)
             {

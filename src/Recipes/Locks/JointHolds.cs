@@ -44,7 +44,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
             IZnodeTransaction checks = _context.Client.BeginTransaction();
             foreach (Hold hold in holds)
                 checks.Check(hold.Contender.Path, -1);
-            return (await checks.CommitAsync(cancellationToken)).Committed && Array.TrueForAll(holds, static hold => hold.IsHeld);
+            return (await checks.TryCommitAsync(cancellationToken)).Committed && Array.TrueForAll(holds, static hold => hold.IsHeld);
         }
         catch (Exception e) when (RetryRules.IsWriteRejection(e))
         {

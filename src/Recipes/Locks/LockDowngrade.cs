@@ -112,7 +112,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
                 .GuardedBy(write)
                 .Check(writer, version)
                 .Create(reader.Path, data, Ephemeral)
-                .CommitAsync(cancellationToken);
+                .TryCommitAsync(cancellationToken);
             if (outcome.Error != ErrorCode.BadVersion)
                 return outcome;
 

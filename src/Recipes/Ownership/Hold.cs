@@ -180,7 +180,8 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     {
         try
         {
-            TransactionOutcome outcome = await _context.Client.BeginTransaction().Check(Contender.Path, -1).CommitAsync(cancellationToken);
+            TransactionOutcome outcome =
+                await _context.Client.BeginTransaction().Check(Contender.Path, -1).TryCommitAsync(cancellationToken);
             if (!outcome.Committed)
                 return outcome.Error == ErrorCode.NoNode ? false : null;
             return await _queue.StillExistsAsync(Contender, cancellationToken);

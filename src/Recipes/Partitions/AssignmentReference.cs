@@ -32,7 +32,7 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
     {
         ZnodeStat? stat = await client.ExistsAsync(path, cancellationToken);
         return stat is { DataLength: 0, NumChildren: 0, EphemeralOwner: 0 } empty
-            ? (await client.BeginTransaction().Delete(path, empty.Version).CommitAsync(cancellationToken)).Error != ErrorCode.NotEmpty
+            ? (await client.BeginTransaction().Delete(path, empty.Version).TryCommitAsync(cancellationToken)).Error != ErrorCode.NotEmpty
             : stat is null;
     }
 

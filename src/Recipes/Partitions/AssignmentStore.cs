@@ -84,7 +84,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
 
     /// <summary>Tries once to free the assignment's bytes.</summary>
     public async Task ClearAsync(PartitionGroupView view, CancellationToken cancellationToken) =>
-        await client.BeginTransaction().Set(Path, default, view.Version).CommitAsync(cancellationToken);
+        await client.BeginTransaction().Set(Path, default, view.Version).TryCommitAsync(cancellationToken);
 
     // A reply that is too large closes the connection, and the watch would read it again and again.
     private bool FitsInReply(ReadOnlyMemory<byte> data) => data.Length + ReplyOverhead <= Math.Max(client.MaxReplySize, SmallestLimit);
@@ -122,7 +122,7 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
             TransactionOutcome outcome = await client.BeginTransaction()
                 .Set(group.Path, view.Directory?.Data ?? default, view.Directory?.Stat.Version)
                 .Set(Path, data, view.Version)
-                .CommitAsync(cancellationToken);
+                .TryCommitAsync(cancellationToken);
             if (outcome.Error is not (ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode))
                 throw new CoordinationException(outcome.Error, $"Cannot write {Path}: {outcome.Error}.", Path);
         }
@@ -136,5 +136,5 @@ internal sealed class AssignmentStore(ICoordinationClient client, Group group, A
     /// <summary>Sends the write in a transaction whose last operation always fails.</summary>
     private async Task<bool> PassesAsync(PartitionGroupView view, ReadOnlyMemory<byte> data, CancellationToken cancellationToken) =>
         await client.BeginTransaction().Set(group.Path, view.Directory?.Data ?? default).Set(Path, data).Check(Path, int.MaxValue)
-            .CommitAsync(cancellationToken) is { FailedIndex: 2 };
+            .TryCommitAsync(cancellationToken) is { FailedIndex: 2 };
 }

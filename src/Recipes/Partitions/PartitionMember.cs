@@ -83,7 +83,7 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
         if (await context.Client.TryGetAsync(Path, cancellationToken) is not { } znode || DigestOf(znode) == digest)
             return true;
 
-        TransactionOutcome outcome = await context.Client.BeginTransaction().Set(Path, default, znode.Stat.Version).CommitAsync(cancellationToken);
+        TransactionOutcome outcome = await context.Client.BeginTransaction().Set(Path, default, znode.Stat.Version).TryCommitAsync(cancellationToken);
         return outcome.Error switch
         {
             ErrorCode.Ok or ErrorCode.BadVersion or ErrorCode.NoNode => true,

@@ -102,7 +102,7 @@ internal sealed record AttemptRecord
         while (await client.TryGetAsync(PathOf(item), cancellationToken) is { } znode && Read(znode.Data.Span) is { } record)
         {
             byte[] data = (record with { RetryNow = true, IsDelayed = false }).ToBytes();
-            TransactionOutcome outcome = await client.BeginTransaction().Set(znode.Path, data, znode.Stat.Version).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await client.BeginTransaction().Set(znode.Path, data, znode.Stat.Version).TryCommitAsync(cancellationToken);
             if (outcome.Committed)
                 return true;
             if (outcome.Error is not (ErrorCode.BadVersion or ErrorCode.NoNode))

@@ -176,7 +176,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
             : stored is null ? transaction.Create(RecordPath, next.ToBytes())
             : transaction.Set(RecordPath, next.ToBytes(), stored.Version);
         _trace = Trace.Unknown;
-        TransactionOutcome outcome = await transaction.CommitAsync(cancellationToken);
+        TransactionOutcome outcome = await transaction.TryCommitAsync(cancellationToken);
         if (outcome.Committed)
             _stored = next is null ? null : new(next, stored is null ? 0 : unchecked(stored.Version + 1));
         _trace = !outcome.Committed ? before : string.Equals(next?.Running, _id, StringComparison.Ordinal) ? Trace.Stored : Trace.None;

@@ -114,7 +114,7 @@ internal sealed class QueueBacklog
         {
             Refusals.RecordRefused(refusal);
             IZnodeTransaction delete = _context.Client.BeginTransaction().Delete(AttemptRecord.PathOf(Layout.Items / entry.Name), record.Version);
-            return (await delete.CommitAsync(cancellationToken)).Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.BadVersion;
+            return (await delete.TryCommitAsync(cancellationToken)).Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.BadVersion;
         }
         finally
         {

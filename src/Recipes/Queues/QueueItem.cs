@@ -75,7 +75,7 @@ internal sealed class QueueItem(
             transaction = deletesRecord ? transaction.Delete(itemLock.Attempt.RecordPath) : transaction;
             bool wasUnknown = itemLock.MayBeDeleted;
             itemLock.MayBeDeleted = true;
-            TransactionOutcome outcome = await more(transaction).CommitAsync(cancellationToken);
+            TransactionOutcome outcome = await more(transaction).TryCommitAsync(cancellationToken);
             itemLock.MayBeDeleted = wasUnknown || outcome.Committed || outcome is { FailedIndex: LockIndex, Error: ErrorCode.NoNode };
             if (outcome is { FailedIndex: LockIndex, Error: ErrorCode.NoAuth } && !_leavesLock)
             {

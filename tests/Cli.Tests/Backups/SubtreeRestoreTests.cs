@@ -21,7 +21,7 @@ public sealed class SubtreeRestoreTests
             .Create("/app/a b/box/é", new byte[] { 1 })
             .Create("/app/a b/ttl", default, new CreateOptions { TimeToLive = TimeSpan.FromHours(1) })
             .Create("/app/other", default)
-            .CommitAsync(Cancellation);
+            .TryCommitAsync(Cancellation);
         Znode last = await tool.Client.CreateAsync("/app/a b/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Cancellation);
         foreach (string path in (string[])["a b/lock", "a b/ttl", "a b/box/é", "a b/box", "a b", "other"])
             await tool.Client.DeleteAsync($"/app/{path}", cancellationToken: Cancellation);

@@ -30,7 +30,7 @@ public sealed class DoctorTests
         IZnodeTransaction children = tool.Client.BeginTransaction();
         for (int i = 0; i < 10_000; i++)
             children.Create($"/queue/{i}");
-        await children.CommitAsync();
+        await children.TryCommitAsync();
 
         CommandResult strict = await tool.RunAsync("doctor", "--strict", "--json", "--server", tool.Server.ConnectionString + "/queue");
         CommandResult limited = await tool.RunAsync("doctor", "--max-znodes", "2");

@@ -77,7 +77,7 @@ public sealed class SearchTests
     {
         TestTool tool = await TestTool.StartAsync();
         await tool.Client.BeginTransaction().Create("/t").Create("/t/a").Create("/t/a/db.json", "Host=one\n"u8.ToArray())
-            .Create("/t/a b", "[red]db\u001b"u8.ToArray()).Create("/t/c").Create("/t/c/d").CommitAsync();
+            .Create("/t/a b", "[red]db\u001b"u8.ToArray()).Create("/t/c").Create("/t/c/d").TryCommitAsync();
         return tool;
     }
 }

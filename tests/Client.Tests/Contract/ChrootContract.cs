@@ -96,13 +96,13 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     [Fact]
     public async Task Transactions_treat_a_missing_chroot_as_existing()
     {
-        Assert.Equal(ErrorCode.NodeExists, (await Inside.BeginTransaction().Create("/").CommitAsync(Cancellation)).Error);
+        Assert.Equal(ErrorCode.NodeExists, (await Inside.BeginTransaction().Create("/").TryCommitAsync(Cancellation)).Error);
         await RemoveChrootAsync();
-        Assert.True((await Inside.BeginTransaction().Check("/", 0).Set("/", "a"u8.ToArray()).CommitAsync(Cancellation)).Committed);
+        Assert.True((await Inside.BeginTransaction().Check("/", 0).Set("/", "a"u8.ToArray()).TryCommitAsync(Cancellation)).Committed);
         await RemoveChrootAsync();
-        TransactionOutcome failed = await Inside.BeginTransaction().Create("/a").Create("/b/c").CommitAsync(Cancellation);
+        TransactionOutcome failed = await Inside.BeginTransaction().Create("/a").Create("/b/c").TryCommitAsync(Cancellation);
         await RemoveChrootAsync();
-        TransactionOutcome committed = await Inside.BeginTransaction().Create("/a").Create("/a/b").CommitAsync(Cancellation);
+        TransactionOutcome committed = await Inside.BeginTransaction().Create("/a").Create("/a/b").TryCommitAsync(Cancellation);
 
         Assert.Equal((1, ErrorCode.NoNode), (failed.FailedIndex, failed.Error));
         Assert.Equal(["/a", "/a/b"], committed.Results.Select(static result => result.Path));

@@ -188,7 +188,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         {
             "versioned set" or "canceled set" => _client.SetAsync(path, default, 0, cancel.Token).AsTask(),
             "set" => _client.SetAsync(path, default, cancellationToken: Cancellation).AsTask(),
-            "transaction" => _client.BeginTransaction().Set(path, default).CommitAsync(Cancellation).AsTask(),
+            "transaction" => _client.BeginTransaction().Set(path, default).TryCommitAsync(Cancellation).AsTask(),
             _ => _client.DeleteAsync(path / "child", 0, cancellationToken: Cancellation).AsTask(),
         };
         await cut.Task.WaitAsync(Hang.Limit, Cancellation);

@@ -65,7 +65,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
             IZnodeTransaction transaction = writer.BeginTransaction();
             foreach (ZnodePath path in some)
                 add(transaction, path);
-            Assert.True((await transaction.CommitAsync(Cancellation)).Committed);
+            Assert.True((await transaction.TryCommitAsync(Cancellation)).Committed);
         }
     }
 

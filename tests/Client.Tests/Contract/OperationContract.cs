@@ -119,9 +119,9 @@ public abstract class OperationContract(CoordinationServerFixture server)
 
         TransactionOutcome good = await client.BeginTransaction()
             .Create(root, "x"u8.ToArray()).Create(root / "a").Set(root, "y"u8.ToArray(), 0).Check(root, 1).Delete(root / "a")
-            .CommitAsync(Cancellation);
+            .TryCommitAsync(Cancellation);
         TransactionOutcome bad = await client.BeginTransaction()
-            .Set(root, "z"u8.ToArray()).Check(root, 7).Delete(root).CommitAsync(Cancellation);
+            .Set(root, "z"u8.ToArray()).Check(root, 7).Delete(root).TryCommitAsync(Cancellation);
 
         Assert.True(good.Committed);
         Assert.Equal(root.Value, good.Results[0].Path);

@@ -107,7 +107,7 @@ public abstract class QueryContract(CoordinationServerFixture server)
         await client.CreateAsync($"/{root}/open/a", default, new() { CreateParents = true }, Cancellation);
         TransactionOutcome outcome = await client.BeginTransaction()
             .Create($"/{root}/mine/b").Create($"/{root}/open/b").Create($"/{root}/mine/c", default, new() { Acl = Acl.Open })
-            .CommitAsync(Cancellation);
+            .TryCommitAsync(Cancellation);
 
         Assert.True(outcome.Committed);
         foreach (string path in (string[])["", "/mine", "/mine/a", "/mine/b"])

@@ -70,7 +70,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
             .Set("/t/set", Small).Create("/t/leaf/new").Delete("/t/gone/child").Delete("/t/gone")
             .Delete("/t/again").Create("/t/again", Small).Delete("/t/again-large").Create("/t/again-large", new byte[4000])
             .Delete("/t/swap/old").Create("/t/swap/new")
-            .CommitAsync(Cancellation);
+            .TryCommitAsync(Cancellation);
         Assert.True(outcome.Committed);
         await _writer.SetAclAsync("/t/revoked", Unreadable, cancellationToken: Cancellation);
         await _writer.SetAclAsync("/t/revoked-large", Unreadable, cancellationToken: Cancellation);
@@ -128,7 +128,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
             IZnodeTransaction transaction = _writer.BeginTransaction();
             foreach (string path in some)
                 transaction.Create(path, data);
-            Assert.True((await transaction.CommitAsync(Cancellation)).Committed);
+            Assert.True((await transaction.TryCommitAsync(Cancellation)).Committed);
         }
     }
 

@@ -34,7 +34,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
         using var views = new Recorder<ZnodeView>(client.Observe(path));
         long before = (await views.NextAsync()).Current!.Stat.Czxid;
 
-        await client.BeginTransaction().Delete(path).Create(path).CommitAsync(Cancellation);
+        await client.BeginTransaction().Delete(path).Create(path).TryCommitAsync(Cancellation);
 
         Assert.Null((await views.NextAsync()).Current);
         Assert.NotEqual(before, (await views.NextAsync()).Current!.Stat.Czxid);

@@ -20,7 +20,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
         Assert.Null(await client.TrySetAsync(_root / "a", "stale", 0, Cancellation));
         await Assert.ThrowsAsync<VersionMismatchException>(async () => await client.SetAsync(_root / "a", "stale", 0, Cancellation));
         Assert.Equal("set", await TextAsync(client, "a"));
-        await client.BeginTransaction().Create(_root / "b", "new").Set(_root / "a", "changed", 1).CommitAsync(Cancellation);
+        await client.BeginTransaction().Create(_root / "b", "new").Set(_root / "a", "changed", 1).TryCommitAsync(Cancellation);
         Assert.Equal(("changed", "new"), (await TextAsync(client, "a"), await TextAsync(client, "b")));
     }
 
@@ -33,7 +33,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
         await client.CreateAsync(_root / "a", default, cancellationToken: Cancellation);
         await client.SetAsync(_root, null, cancellationToken: Cancellation);
         await client.TrySetAsync(_root, default, 1, Cancellation);
-        await client.BeginTransaction().Set(_root, null).Create(_root / "b", default).CommitAsync(Cancellation);
+        await client.BeginTransaction().Set(_root, null).Create(_root / "b", default).TryCommitAsync(Cancellation);
 
         Assert.True(await client.ExistsAsync(_root, Cancellation) is { Version: 3, DataLength: 0, NumChildren: 2 });
     }

@@ -36,9 +36,9 @@ public sealed class ExpectedVersionTests : IAsyncLifetime
             await Assert.ThrowsAsync<VersionMismatchException>(() => client.DeleteAsync("/a", Wrong, guaranteed, token).AsTask());
         Assert.Null(await client.TrySetAsync("/a", "text", Wrong));
         Assert.Null(await client.TrySetAsync("/a", 1, Number, Wrong));
-        Assert.Equal(ErrorCode.BadVersion, (await client.BeginTransaction().Check("/a", Wrong).CommitAsync()).Error);
-        Assert.Equal(ErrorCode.BadVersion, (await client.BeginTransaction().Set("/a", "text", Wrong).CommitAsync()).Error);
-        Assert.Equal(ErrorCode.BadVersion, (await client.BeginTransaction().Delete("/a", Wrong).CommitAsync()).Error);
+        Assert.Equal(ErrorCode.BadVersion, (await client.BeginTransaction().Check("/a", Wrong).TryCommitAsync()).Error);
+        Assert.Equal(ErrorCode.BadVersion, (await client.BeginTransaction().Set("/a", "text", Wrong).TryCommitAsync()).Error);
+        Assert.Equal(ErrorCode.BadVersion, (await client.BeginTransaction().Delete("/a", Wrong).TryCommitAsync()).Error);
 
         Assert.Equal(before.Stat, await client.ExistsAsync("/a"));
     }

@@ -156,7 +156,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
         Assert.Equal(ErrorCode.Unimplemented, (await Assert.ThrowsAnyAsync<CoordinationException>(WriteAsync)).Code);
 
         Task WriteAsync() => unknown == OpCode.Multi
-            ? client.BeginTransaction().Create("/a", default, options).CommitAsync(Cancellation).AsTask()
+            ? client.BeginTransaction().Create("/a", default, options).TryCommitAsync(Cancellation).AsTask()
             : client.CreateAsync("/a", default, options, Cancellation).AsTask();
     }
 

@@ -31,7 +31,7 @@ public sealed class ChrootWatchTests(EmbeddedServerFixture server) : IClassFixtu
         {
             await client.CreateAsync("/a", cancellationToken: Cancellation);
             Assert.Equal("a", (await views.NextAsync()).Current?.Names.Single());
-            await client.BeginTransaction().Delete("/a").Delete("/").CommitAsync(Cancellation);
+            await client.BeginTransaction().Delete("/a").Delete("/").TryCommitAsync(Cancellation);
             Assert.Equal(0, (await views.NextAsync()).Current?.Names.Count);
         }
     }
@@ -50,7 +50,7 @@ public sealed class ChrootWatchTests(EmbeddedServerFixture server) : IClassFixtu
         {
             await client.CreateAsync("/a", cancellationToken: Cancellation);
             await ExpectAsync(TreeChangeKind.Created, "/a");
-            await client.BeginTransaction().Delete("/a").Delete("/").CommitAsync(Cancellation);
+            await client.BeginTransaction().Delete("/a").Delete("/").TryCommitAsync(Cancellation);
             await ExpectAsync(TreeChangeKind.Deleted, "/a");
         }
 

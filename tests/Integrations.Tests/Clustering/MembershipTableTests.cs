@@ -206,7 +206,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
         IZnodeTransaction rows = _client.BeginTransaction();
         foreach (string silo in Enumerable.Range(1, 130).Select(static i => Address(i).ToParsableString()))
             rows.Create($"/shop/{silo}", Encoding.UTF8.GetBytes(JsonConvert.SerializeObject(new { SiloAddress = new { SiloAddress = silo } })));
-        Assert.True((await rows.CommitAsync()).Committed);
+        Assert.True((await rows.TryCommitAsync()).Committed);
         ICoordinationClient client = InterruptedReads.Wrap(_client, beforeRequest, () => InsertAsync(Entry(500)));
 
         MembershipTableData all = await Resolve<IMembershipTable>(client).ReadAllAsync();
@@ -257,7 +257,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
         IZnodeTransaction lost = Substitute.For<IZnodeTransaction>();
         lost.Set(default, default).ReturnsForAnyArgs(lost);
         lost.Create(default).ReturnsForAnyArgs(lost);
-        lost.When(static transaction => transaction.CommitAsync(Arg.Any<CancellationToken>()).AsTask()).Throw(new OutcomeUnknownException("Lost."));
+        lost.When(static transaction => transaction.TryCommitAsync(Arg.Any<CancellationToken>()).AsTask()).Throw(new OutcomeUnknownException("Lost."));
         ICoordinationClient client = InterruptedReads.Wrap(_client, beforeRequest: 0, static () => Task.CompletedTask);
         client.BeginTransaction().Returns(_ => lost, _ => _client.BeginTransaction());
 

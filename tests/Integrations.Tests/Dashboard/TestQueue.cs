@@ -34,7 +34,7 @@ internal sealed class TestQueue(ICoordinationClient client, string path = "/queu
                 all.Create($"{path}-attempts/of-{name}", Encoding.UTF8.GetBytes(record));
         }
 
-        Assert.True((await all.CommitAsync()).Committed);
+        Assert.True((await all.TryCommitAsync()).Committed);
     }
 
     public Task<Znode> RecordAsync(Znode item, string json = ThreeFailures) => CreateAsync(RecordOf(item), json, CreateKind.Persistent);

@@ -89,7 +89,7 @@ public sealed class ViewTests
         IZnodeTransaction fill = site.Client.BeginTransaction().Create("/services").Create("/services/orders");
         for (int i = 0; i < 30; i++)
             fill.Create($"/services/orders/{i}", """{"name":"orders","registrationTimeUTC":1}"""u8.ToArray());
-        Assert.True((await fill.CommitAsync()).Committed);
+        Assert.True((await fill.TryCommitAsync()).Committed);
         await site.CreateAsync("/shop/services/stock/one", """{"name":"stock","registrationTimeUTC":1}""");
 
         JsonNode services = await site.ViewAsync("services");
@@ -106,7 +106,7 @@ public sealed class ViewTests
         IZnodeTransaction fill = site.Client.BeginTransaction();
         for (int i = 0; i < 1210; i++)
             fill.Create($"/config/item{i:0000}");
-        Assert.True((await fill.CommitAsync()).Committed);
+        Assert.True((await fill.TryCommitAsync()).Committed);
 
         JsonNode? last = (await site.ViewAsync("znode?path=/config&page=25"))["children"];
         JsonNode search = await site.ViewAsync("search?text=ITEM");
@@ -179,7 +179,7 @@ public sealed class ViewTests
         IZnodeTransaction fill = site.Client.BeginTransaction().Create("/wide");
         for (int i = 0; i < 100; i++)
             fill.Create($"/wide/{new string('n', 50)}{i}");
-        Assert.True((await fill.CommitAsync()).Committed);
+        Assert.True((await fill.TryCommitAsync()).Committed);
 
         Assert.Contains("MaxReplySize", (string?)(await site.ViewAsync("znode?path=/wide"))["childrenProblem"], StringComparison.Ordinal);
         Assert.Equal(1, (int)(await site.ViewAsync("locks"))["scan"]!["skipped"]!);

@@ -119,7 +119,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
 
         Assert.True(fenced.FencingToken > earlier);
         Assert.True(await fenced.ConfirmAsync());
-        Assert.True((await _second.BeginTransaction().GuardedBy(fenced).Create("/guarded").CommitAsync()).Committed);
+        Assert.True((await _second.BeginTransaction().GuardedBy(fenced).Create("/guarded").TryCommitAsync()).Committed);
         await using IDistributedSynchronizationHandle writer = await First.AcquireWriteLockAsync("b");
         await using IDistributedSynchronizationHandle seat = await First.AcquireSemaphoreAsync("c", 1);
         Assert.True(writer is IFenced);

@@ -232,7 +232,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
         await Eventually.HoldsAsync(() => handle.HandleLostToken.IsCancellationRequested, static () => "the token was not canceled.");
         IZnodeTransaction write = _app.Services.GetRequiredService<ICoordinationClient>().BeginTransaction().GuardedBy(handle).Check("/locks", -1);
 
-        _gate.Opened.SetException(await Assert.ThrowsAsync<SessionLostException>(async () => await write.CommitAsync()));
+        _gate.Opened.SetException(await Assert.ThrowsAsync<SessionLostException>(async () => await write.TryCommitAsync()));
 
         await AssertProblemAsync(HttpStatusCode.ServiceUnavailable, "too long", response);
         await AssertReleasedAsync("orders/81");

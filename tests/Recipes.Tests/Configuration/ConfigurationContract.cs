@@ -174,7 +174,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
             for (int i = 1; i <= 200; i++)
             {
                 byte[] value = System.Text.Encoding.UTF8.GetBytes($"{i}");
-                await _client.BeginTransaction().Set($"{Root}/low", value).Set($"{Root}/high", value).CommitAsync();
+                await _client.BeginTransaction().Set($"{Root}/low", value).Set($"{Root}/high", value).TryCommitAsync();
             }
         });
 
@@ -218,7 +218,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
             TaskScheduler.Default);
 
         await between.Task.WaitAsync(Hang.Limit);
-        await _client.BeginTransaction().Set($"{Root}/low", "1"u8.ToArray()).Set($"{Root}/high", "1"u8.ToArray()).CommitAsync();
+        await _client.BeginTransaction().Set($"{Root}/low", "1"u8.ToArray()).Set($"{Root}/high", "1"u8.ToArray()).TryCommitAsync();
         await UntilAsync(root, static values => values["high"] == "1");
         arrived.Set();
 

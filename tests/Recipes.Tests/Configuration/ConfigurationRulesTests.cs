@@ -88,7 +88,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
                 throw new ArgumentException("vat must not be negative");
         });
 
-        await _client.BeginTransaction().Set("/config/vat", "-1"u8.ToArray()).Set("/config/name", "b"u8.ToArray()).CommitAsync();
+        await _client.BeginTransaction().Set("/config/vat", "-1"u8.ToArray()).Set("/config/name", "b"u8.ToArray()).TryCommitAsync();
         await UntilAsync(() => Volatile.Read(ref validated) >= 2);
         Assert.Equal(("19", "a"), (root["vat"], root["name"]));
         await WriteAsync("/config/vat", "20");
@@ -120,7 +120,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
         using IHost host = builder.Build();
         await host.StartAsync();
 
-        await _client.BeginTransaction().Set("/config/Db/Password", "hunter2"u8.ToArray()).Create("/config/vat", "20"u8.ToArray()).Delete("/config/gone").CommitAsync();
+        await _client.BeginTransaction().Set("/config/Db/Password", "hunter2"u8.ToArray()).Create("/config/vat", "20"u8.ToArray()).Delete("/config/gone").TryCommitAsync();
         await UntilAsync(() => root["vat"] == "20" && root["gone"] is null && log.Text().Contains("changed:", StringComparison.Ordinal));
 
         Assert.Contains("Db:Password = ***, gone removed, vat = 20", log.Text(), StringComparison.Ordinal);

@@ -59,7 +59,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
         IConfigurationRoot root = await BuildAsync(source => source.ConnectionString = link.ConnectionString);
 
         await link.RefuseAsync();
-        await Writer.BeginTransaction().Delete("/config/a").Set("/config/b", "2"u8.ToArray()).CommitAsync();
+        await Writer.BeginTransaction().Delete("/config/a").Set("/config/b", "2"u8.ToArray()).TryCommitAsync();
         link.Restore();
 
         await UntilAsync(() => Dump(root) is ["b=2"], "the changes are loaded");
@@ -87,7 +87,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
             proxy.RefusesConnections = true;
             proxy.CutAll();
             await UntilAsync(() => proxy.OpenConnections == 0, "the connection is closed");
-            await Writer.BeginTransaction().Delete($"/config/section/k{round}").Create($"/config/section/k9/n{round}", "new"u8.ToArray()).CommitAsync();
+            await Writer.BeginTransaction().Delete($"/config/section/k{round}").Create($"/config/section/k9/n{round}", "new"u8.ToArray()).TryCommitAsync();
             proxy.RefusesConnections = false;
             await UntilAsync(() => root[$"section:k9:n{round}"] == "new", "the changes are loaded");
         }
@@ -126,7 +126,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
             IZnodeTransaction transaction = Writer.BeginTransaction()
                 .Set($"/config/k{from}", Bytes(values[from] -= creates ? 2 : 0))
                 .Set($"/config/k{to}", Bytes(++values[to]));
-            await (creates ? transaction.Create($"/config/n{round}", Bytes(1)) : transaction.Delete($"/config/n{round - 1}")).CommitAsync();
+            await (creates ? transaction.Create($"/config/n{round}", Bytes(1)) : transaction.Delete($"/config/n{round - 1}")).TryCommitAsync();
         }
 
         await WriteAsync("/config/end", "0");

@@ -143,7 +143,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
     /// <summary>Deletes the whole root in one transaction, to simulate a server that restarts with an empty disk.</summary>
     private async Task DeleteRootAsync() =>
-        Assert.True((await _client.BeginTransaction().Delete("/config/vat").Delete("/config").CommitAsync()).Committed);
+        Assert.True((await _client.BeginTransaction().Delete("/config/vat").Delete("/config").TryCommitAsync()).Committed);
 
     /// <summary>Reloads twice. Loads are sequential, so the start of the second load proves that the first was applied.</summary>
     private async Task ReadAgainAsync(IConfigurationRoot root)

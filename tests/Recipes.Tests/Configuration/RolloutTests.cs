@@ -287,7 +287,7 @@ public sealed class RolloutTests : HostFixture
             source => source.FallbackFile = Fallback);
         IOptionsMonitor<Prices> monitor = host.Services.GetRequiredService<IOptionsMonitor<Prices>>();
 
-        await Writer.BeginTransaction().Set("/config/Eu/Vat", "101"u8.ToArray()).Set("/config/Us/Vat", "8"u8.ToArray()).CommitAsync();
+        await Writer.BeginTransaction().Set("/config/Eu/Vat", "101"u8.ToArray()).Set("/config/Us/Vat", "8"u8.ToArray()).TryCommitAsync();
 
         Assert.Equal("Prices 'eu' failed validation: Vat is invalid.", (await SettledAsync()).Reason);
         Assert.Equal((21, 8, 19), (monitor.Get("eu").Vat, monitor.Get("us").Vat, monitor.CurrentValue.Vat));

@@ -34,7 +34,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.False(hold.HandleLostToken.IsCancellationRequested);
         Assert.Equal(session, holder.Session.Id);
         Assert.Null(await other.CreateLock(Path).TryAcquireAsync(cancellationToken: Cancellation));
-        TransactionOutcome outcome = await holder.BeginTransaction().GuardedBy(hold).Create("/under-the-lock").CommitAsync(Cancellation);
+        TransactionOutcome outcome = await holder.BeginTransaction().GuardedBy(hold).Create("/under-the-lock").TryCommitAsync(Cancellation);
         Assert.True(outcome.Committed);
     }
 

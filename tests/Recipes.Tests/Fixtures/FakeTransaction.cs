@@ -36,7 +36,7 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
         return Check(holder.HolderPath!.Value, AnyVersion);
     }
 
-    public async ValueTask<TransactionOutcome> CommitAsync(CancellationToken cancellationToken = default)
+    public async ValueTask<TransactionOutcome> TryCommitAsync(CancellationToken cancellationToken = default)
     {
         if (_guards.Exists(static g => g.HandleLostToken.IsCancellationRequested))
             throw new SessionLostException("The lock that guards the transaction is lost.");

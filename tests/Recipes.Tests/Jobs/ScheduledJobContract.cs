@@ -65,8 +65,8 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
         JobAttempt repeat = await app.NextAsync();
         await RecipeFixture.UntilCancelledAsync(stale.Token);
         await Assert.ThrowsAsync<SessionLostException>(
-            async () => await stale.Client.BeginTransaction().GuardedBy(stale.Context.Lock).Create("/stale").CommitAsync());
-        Assert.True((await repeat.Client.BeginTransaction().GuardedBy(repeat.Context.Lock).Create("/fresh").CommitAsync()).Committed);
+            async () => await stale.Client.BeginTransaction().GuardedBy(stale.Context.Lock).Create("/stale").TryCommitAsync());
+        Assert.True((await repeat.Client.BeginTransaction().GuardedBy(repeat.Context.Lock).Create("/fresh").TryCommitAsync()).Committed);
         Assert.Equal((stale.Context.ScheduledTime, 2), (repeat.Context.ScheduledTime, repeat.Context.Attempt));
         Assert.True(repeat.Context.FencingToken > stale.Context.FencingToken);
         stale.End.SetResult();

@@ -49,7 +49,7 @@ public sealed class OwnerDisposalTests : IAsyncLifetime
         Assert.True(await wereCanceled);
         using CancellationTokenSource late = term.CreateLinkedTokenSource();
         Assert.True(late.IsCancellationRequested);
-        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await _client.BeginTransaction().GuardedBy(term).CommitAsync());
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await _client.BeginTransaction().GuardedBy(term).TryCommitAsync());
         Assert.Equal(LeadershipState.Resigned, (await latch.Changes.LastAsync()).State);
         Assert.Empty(log.Collector.Problems());
         Assert.NotNull(losses.Instrument);

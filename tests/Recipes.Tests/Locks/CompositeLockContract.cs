@@ -39,7 +39,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
     public async Task Losing_one_lock_of_a_composite_cancels_HandleLostToken_and_fails_guarded_writes()
     {
         await using IDistributedCompositeLockHandle handle = await _one.CreateCompositeLock(Paths).AcquireAsync();
-        TransactionOutcome held = await _one.BeginTransaction().GuardedBy(handle).Create("/guarded").CommitAsync();
+        TransactionOutcome held = await _one.BeginTransaction().GuardedBy(handle).Create("/guarded").TryCommitAsync();
 
         await _two.DeleteAsync(handle.Holds[1].HolderPath!.Value);
 
@@ -47,7 +47,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
         Assert.True(held.Committed);
         Assert.False(await handle.ConfirmAsync());
         Assert.Equal(TimeSpan.Zero, handle.SafeFor);
-        await Assert.ThrowsAsync<SessionLostException>(async () => await _one.BeginTransaction().GuardedBy(handle).Create("/never").CommitAsync());
+        await Assert.ThrowsAsync<SessionLostException>(async () => await _one.BeginTransaction().GuardedBy(handle).Create("/never").TryCommitAsync());
     }
 
     [Fact]

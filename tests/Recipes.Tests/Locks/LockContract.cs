@@ -134,7 +134,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
         Assert.False(await handle.ConfirmAsync());
         Assert.True(next.FencingToken > handle.FencingToken);
         await Assert.ThrowsAsync<SessionLostException>(async () =>
-            await _one.BeginTransaction().GuardedBy(handle).Create("/never").CommitAsync());
+            await _one.BeginTransaction().GuardedBy(handle).Create("/never").TryCommitAsync());
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
-        TransactionOutcome held = await _one.BeginTransaction().GuardedBy(handle).Create("/guarded", "a"u8.ToArray()).CommitAsync();
+        TransactionOutcome held = await _one.BeginTransaction().GuardedBy(handle).Create("/guarded", "a"u8.ToArray()).TryCommitAsync();
         IZnodeTransaction late = _one.BeginTransaction().GuardedBy(handle).Set("/guarded", "b"u8.ToArray());
         await _two.DeleteAsync(handle.HolderPath!.Value);
         bool committed = await CommitsAsync(late);
@@ -316,7 +316,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     {
         try
         {
-            return (await transaction.CommitAsync()).Committed;
+            return (await transaction.TryCommitAsync()).Committed;
         }
         catch (SessionLostException)
         {

@@ -24,7 +24,7 @@ public sealed class LockZnodeValueTests : LockCallers
         {
             "set" => Client.SetAsync(Path, Value).AsTask(),
             "try set" => Client.TrySetAsync(Path, Value, 0).AsTask(),
-            _ => (Task)Client.BeginTransaction().GuardedBy(held).Set(Path, Value).CommitAsync().AsTask(),
+            _ => (Task)Client.BeginTransaction().GuardedBy(held).Set(Path, Value).TryCommitAsync().AsTask(),
         });
 
         Assert.Contains($"Create {Path} before", refusal.Message, StringComparison.Ordinal);
@@ -65,7 +65,7 @@ public sealed class LockZnodeValueTests : LockCallers
     public async Task A_znode_that_has_replaced_the_locks_own_takes_a_value()
     {
         await using IDistributedLockHandle held = await One.CreateLockAt(Path).AcquireAsync();
-        await Log.Other.BeginTransaction().Delete(held.HolderPath!.Value).Delete(Path).Create(Path).CommitAsync();
+        await Log.Other.BeginTransaction().Delete(held.HolderPath!.Value).Delete(Path).Create(Path).TryCommitAsync();
 
         await Client.SetAsync(Path, Value);
 
@@ -77,7 +77,7 @@ public sealed class LockZnodeValueTests : LockCallers
     {
         await using IDistributedLockHandle held = await One.CreateLockAt(Path).AcquireAsync();
 
-        await Client.BeginTransaction().Delete(held.HolderPath!.Value).Delete(Path).Create(Path).Set(Path, Value).CommitAsync();
+        await Client.BeginTransaction().Delete(held.HolderPath!.Value).Delete(Path).Create(Path).Set(Path, Value).TryCommitAsync();
 
         await AssertStoredAsync(Path);
     }

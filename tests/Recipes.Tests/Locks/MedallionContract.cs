@@ -101,7 +101,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
         string name = $"{Path}/{(await RecipeFixture.ChildrenAsync(_two, Path))[0]}";
 
         TransactionOutcome outcome = await _two.BeginTransaction().Delete(name).Delete(Path)
-            .Create(Path).Create($"{Path}/lock-", default, new() { Kind = CreateKind.EphemeralSequential }).CommitAsync();
+            .Create(Path).Create($"{Path}/lock-", default, new() { Kind = CreateKind.EphemeralSequential }).TryCommitAsync();
 
         Assert.True(outcome.Committed);
         Assert.False(await held.ConfirmAsync());
@@ -118,7 +118,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
         string name = $"{Path}/{(await RecipeFixture.ChildrenAsync(_two, Path))[0]}";
 
         await _two.BeginTransaction().Delete(name).Delete(Path)
-            .Create(Path).Create($"{Path}/lock-", default, new() { Kind = CreateKind.EphemeralSequential }).CommitAsync();
+            .Create(Path).Create($"{Path}/lock-", default, new() { Kind = CreateKind.EphemeralSequential }).TryCommitAsync();
 
         await RecipeFixture.UntilCancelledAsync(held.HandleLostToken);
         Assert.Null(held.HolderPath);

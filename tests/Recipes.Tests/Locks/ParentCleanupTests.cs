@@ -51,7 +51,7 @@ public sealed class ParentCleanupTests
         IDistributedLockHandle[] handles = await Task.WhenAll(names.Select(name => log.Client.CreateLock($"/locks/{name}").AcquireAsync().AsTask()));
         await log.Other.SetAsync("/locks/data", "kept"u8.ToArray());
         await log.Other.SetAclAsync("/locks/acl", Acl.Open);
-        await log.Other.BeginTransaction().Delete(handles[4].HolderPath!.Value).Delete("/locks/replaced").Create("/locks/replaced").CommitAsync();
+        await log.Other.BeginTransaction().Delete(handles[4].HolderPath!.Value).Delete("/locks/replaced").Create("/locks/replaced").TryCommitAsync();
         foreach (IDistributedLockHandle handle in handles)
             await handle.DisposeAsync();
 
@@ -83,7 +83,7 @@ public sealed class ParentCleanupTests
         await using RequestLog log = await RequestLog.StartAsync(isStandard: true);
         await log.Other.CreateAsync("/locks/a/b", default, new() { PersistentParents = true });
         await (await log.Client.CreateLock("/locks/a/b").AcquireAsync()).DisposeAsync();
-        Assert.True((await log.Other.BeginTransaction().Delete("/locks/a/b").Delete("/locks/a").CommitAsync()).Committed);
+        Assert.True((await log.Other.BeginTransaction().Delete("/locks/a/b").Delete("/locks/a").TryCommitAsync()).Committed);
 
         await (await log.Client.CreateLock("/locks/a/b").AcquireAsync()).DisposeAsync();
 

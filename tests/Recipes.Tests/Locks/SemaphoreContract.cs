@@ -113,8 +113,8 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
         await RecipeFixture.UntilCancelledAsync(held.HandleLostToken);
         await using IDistributedSemaphoreHandle next = await waiting.WaitAsync(Hang.Limit);
         Assert.False(await held.ConfirmAsync());
-        await Assert.ThrowsAsync<SessionLostException>(async () => await _one.BeginTransaction().GuardedBy(held).Create("/never").CommitAsync());
-        Assert.True((await _two.BeginTransaction().GuardedBy(next).Create("/guarded").CommitAsync()).Committed);
+        await Assert.ThrowsAsync<SessionLostException>(async () => await _one.BeginTransaction().GuardedBy(held).Create("/never").TryCommitAsync());
+        Assert.True((await _two.BeginTransaction().GuardedBy(next).Create("/guarded").TryCommitAsync()).Committed);
     }
 
     [Fact]

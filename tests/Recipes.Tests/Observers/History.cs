@@ -141,7 +141,7 @@ internal sealed class History : IAsyncDisposable
             transaction.Delete(path);
         foreach (string path in created)
             transaction.Create(path, "new"u8.ToArray());
-        Assert.True((await transaction.CommitAsync()).Committed);
+        Assert.True((await transaction.TryCommitAsync()).Committed);
         _existing.ExceptWith(deleted);
         _existing.UnionWith(created);
     }

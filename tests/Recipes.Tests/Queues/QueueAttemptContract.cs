@@ -248,7 +248,7 @@ public abstract class QueueAttemptContract(RecipeFixture fixture) : RecipeContra
 
         IZnodeTransaction replace = _two.BeginTransaction().Delete(First);
         replace = replacesQueue ? replace.Delete(Path).Create(Path) : replace;
-        Assert.True((await replace.Create(First, QueueEnvelope.Wrap("job"u8)).CommitAsync()).Committed);
+        Assert.True((await replace.Create(First, QueueEnvelope.Wrap("job"u8)).TryCommitAsync()).Committed);
 
         await UntilEmptyAsync();
         Assert.Equal(1, consumer.AttemptsOf("job"));

@@ -27,7 +27,7 @@ public sealed class EmbeddedLinkTests
         Task lost = link.LoseNextReplyAsync(Stop);
         await client.TryGetAsync("/a", Stop);
         await Assert.ThrowsAsync<ZnodeExistsException>(async () => await client.CreateAsync("/a", cancellationToken: Stop));
-        Assert.False((await client.BeginTransaction().Create("/b").Create("/a").CommitAsync(Stop)).Committed);
+        Assert.False((await client.BeginTransaction().Create("/b").Create("/a").TryCommitAsync(Stop)).Committed);
         Assert.False(lost.IsCompleted);
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.CreateAsync("/b", cancellationToken: Stop));
 
@@ -45,7 +45,7 @@ public sealed class EmbeddedLinkTests
         await client.ConnectAsync(Stop);
 
         Task lost = link.LoseNextReplyAsync(Stop);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.BeginTransaction().Check("/", 0).Create("/b").CommitAsync(Stop));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.BeginTransaction().Check("/", 0).Create("/b").TryCommitAsync(Stop));
         await lost.WaitAsync(Hang.Limit, Stop);
         Assert.NotNull(await client.ExistsAsync("/b", Stop));
     }

@@ -71,7 +71,7 @@ internal sealed class Administration : IAsyncDisposable
 
     public static async Task CommitAsync(IZnodeTransaction change, CancellationToken cancellationToken)
     {
-        if (await change.CommitAsync(cancellationToken) is not { Committed: false, Error: var error })
+        if (await change.TryCommitAsync(cancellationToken) is not { Committed: false, Error: var error })
             return;
 
         string advice = error == ErrorCode.InvalidAcl ? "Check that the servers support the identity's scheme." : "Run the command again.";

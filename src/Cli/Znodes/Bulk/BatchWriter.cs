@@ -104,7 +104,7 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
             };
         }
 
-        return transaction.CommitAsync(CancellationToken.None);
+        return transaction.TryCommitAsync(CancellationToken.None);
     }
 
     // Sends one write without a transaction, because a plain request can carry a slightly larger value.

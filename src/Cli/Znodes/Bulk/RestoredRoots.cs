@@ -28,7 +28,8 @@ internal static class RestoredRoots
             {
                 ZnodeAcl directory = await client.GetAclAsync(KeptAclPaths.Beside(root), cancellationToken);
                 ZnodePath marker = directory.Path / KeptAclPaths.MarkerOf((await client.GetAclAsync(root, cancellationToken)).Stat);
-                await client.BeginTransaction().Create(marker, default, new() { Acl = directory.Entries }).CommitAsync(cancellationToken);
+                await client.BeginTransaction().Create(marker, default, new() { Acl = directory.Entries })
+                    .TryCommitAsync(cancellationToken);
             }
 
             return true;

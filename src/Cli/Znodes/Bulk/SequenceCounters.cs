@@ -115,7 +115,7 @@ internal sealed class SequenceCounters(long maxSteps)
         IZnodeTransaction transaction = client.BeginTransaction();
         for (int i = 0; i < steps; i++)
             transaction.Create(filler).Delete(filler);
-        if (await transaction.CommitAsync(cancellationToken) is { Committed: false } outcome)
+        if (await transaction.TryCommitAsync(cancellationToken) is { Committed: false } outcome)
         {
             throw new CoordinationException(
                 outcome.Error,

@@ -63,7 +63,8 @@ internal sealed class KeptAclFinder(ICoordinationClient client, ILookup<string?,
     {
         try
         {
-            await _server.Client.BeginTransaction().Check(OnServer(replacement), 0).Delete(kept.Znode.Path).CommitAsync(cancellationToken);
+            await _server.Client.BeginTransaction().Check(OnServer(replacement), 0).Delete(kept.Znode.Path)
+                .TryCommitAsync(cancellationToken);
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {

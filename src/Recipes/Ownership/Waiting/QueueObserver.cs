@@ -38,7 +38,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     public async Task<int> CountVacanciesAsync()
     {
         // The transaction goes through the leader, as an attempt's create does, so that the listing after it is not stale.
-        Task barrier = context.Client.BeginTransaction().Check(path, -1).CommitAsync(CancellationToken.None).AsTask();
+        Task barrier = context.Client.BeginTransaction().Check(path, -1).TryCommitAsync(CancellationToken.None).AsTask();
         Task<IReadOnlyList<string>> names = context.Client.NamesAsync(path, CancellationToken.None).AsTask();
         await Task.WhenAll(barrier, names);
 

@@ -38,7 +38,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
             IZnodeTransaction deletion = (await client.NamesAsync(path, stop)).Where(AssignmentReference.IsName)
                 .Aggregate(client.BeginTransaction(), (transaction, name) => transaction.Delete(path / name))
                 .Delete(path, version);
-            TransactionOutcome outcome = await deletion.CommitAsync(stop);
+            TransactionOutcome outcome = await deletion.TryCommitAsync(stop);
             if (!outcome.Committed)
                 return outcome.Error is ErrorCode.NoNode or ErrorCode.BadVersion;
             if (!znode.Data.IsEmpty)
@@ -68,7 +68,7 @@ internal sealed class AssignmentEviction(RecipeContext context, ZnodePath path, 
         TransactionOutcome outcome = await context.Client.BeginTransaction()
             .Create(path.Parent / "probe", data, new() { Kind = CreateKind.Ephemeral })
             .Check(path.Parent, int.MaxValue)
-            .CommitAsync(stop);
+            .TryCommitAsync(stop);
         return outcome.Error == ErrorCode.QuotaExceeded;
     }
 }

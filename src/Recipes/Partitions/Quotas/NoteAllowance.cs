@@ -31,7 +31,7 @@ internal sealed class NoteAllowance(RecipeContext context, Group group)
         ZnodePath probe = group.Path / "probe";
         TransactionOutcome outcome = await context.Client.BeginTransaction()
             .Create(probe, default, new() { Kind = CreateKind.Ephemeral }).Set(probe, new byte[ProbeBytes]).Check(probe, int.MaxValue)
-            .CommitAsync(stop);
+            .TryCommitAsync(stop);
         if (outcome.FailedIndex == 2)
             return true;
 

@@ -37,7 +37,7 @@ internal sealed class QuotaRules(ICoordinationClient client, ZnodePath path, Ass
             if (await client.NamesAsync(guard, stop) is [var holder, ..])
             {
                 IZnodeTransaction probe = client.BeginTransaction().Set(guard / holder, default).Check(guard, int.MaxValue);
-                return (await probe.CommitAsync(stop)).Error == ErrorCode.QuotaExceeded;
+                return (await probe.TryCommitAsync(stop)).Error == ErrorCode.QuotaExceeded;
             }
         }
 

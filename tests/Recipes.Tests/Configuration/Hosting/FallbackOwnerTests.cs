@@ -42,7 +42,7 @@ public sealed class FallbackOwnerTests : HostFixture
     {
         await WriteAsync("/config/Db", "saved");
         Assert.Equal("saved", Load("Development"));
-        await Writer.BeginTransaction().Delete("/config/Db").Delete("/config").CommitAsync();
+        await Writer.BeginTransaction().Delete("/config/Db").Delete("/config").TryCommitAsync();
 
         Assert.Equal("saved", Load("Development"));
         Assert.Throws<InvalidOperationException>(() => Load("Production"));

@@ -81,7 +81,7 @@ public sealed class BackupFileTests
         await using (ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = old }, Cancellation))
         {
             await using CoordinationClient client = Connect(apache);
-            await client.BeginTransaction().Create("/a", new byte[] { 1 }).Create("/a/b", new byte[] { 2 }).CommitAsync(Cancellation);
+            await client.BeginTransaction().Create("/a", new byte[] { 1 }).Create("/a/b", new byte[] { 2 }).TryCommitAsync(Cancellation);
             point = (await client.CreateAsync("/lock", default, new CreateOptions { Kind = CreateKind.Ephemeral }, Cancellation)).Stat.Czxid;
             await client.DeleteAsync("/a/b", cancellationToken: Cancellation);
         }

@@ -65,7 +65,7 @@ public sealed class LeakTests : IAsyncLifetime
                 IZnodeTransaction batch = billing.BeginTransaction();
                 for (int i = 0; i < count; i++)
                     batch.Create($"/apps/billing/{next++}", new byte[bytes]);
-                error = await batch.CommitAsync() is { Committed: false } result ? result.Error : null;
+                error = await batch.TryCommitAsync() is { Committed: false } result ? result.Error : null;
             }
         }
 

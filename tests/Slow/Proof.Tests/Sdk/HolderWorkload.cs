@@ -110,7 +110,7 @@ internal sealed class HolderWorkload(HolderKind kind) : Workload(kind.ToString()
         try
         {
             TransactionOutcome outcome = await client.BeginTransaction().GuardedBy(holder)
-                .Create($"/{kind}-{holder.FencingToken}-", default, new() { Kind = CreateKind.PersistentSequential }).CommitAsync();
+                .Create($"/{kind}-{holder.FencingToken}-", default, new() { Kind = CreateKind.PersistentSequential }).TryCommitAsync();
             if (!outcome.Committed)
                 return;
 

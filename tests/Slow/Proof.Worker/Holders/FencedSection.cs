@@ -69,7 +69,7 @@ internal sealed class FencedSection(
             TransactionOutcome outcome = await client.BeginTransaction()
                 .GuardedBy(hold)
                 .Set(markers.Parent, Encoding.UTF8.GetBytes(section))
-                .CommitAsync();
+                .TryCommitAsync();
             return outcome.Committed;
         }
         catch (CoordinationException)

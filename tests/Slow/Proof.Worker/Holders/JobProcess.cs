@@ -51,7 +51,7 @@ internal static class JobProcess
             {
                 return (await client.BeginTransaction().GuardedBy(run.Lock)
                     .Create($"{MarksPath}/{run.FencingToken}-", options: new() { Kind = CreateKind.PersistentSequential })
-                    .CommitAsync()).Committed;
+                    .TryCommitAsync()).Committed;
             }
             catch (SessionLostException)
             {

@@ -53,7 +53,7 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
         return Task.WhenAll(
             client.CreateAsync(path, default, new() { CreateParents = true, SurviveLostReply = true }).AsTask(),
             client.TryGetAsync(path).AsTask(),
-            client.BeginTransaction().Create("/" + Guid.NewGuid().ToString("N")).CommitAsync().AsTask(),
+            client.BeginTransaction().Create("/" + Guid.NewGuid().ToString("N")).TryCommitAsync().AsTask(),
             client.WaitUntilDeletedAsync("/" + Guid.NewGuid().ToString("N")).AsTask()).ContinueWith(
                 static done => done.IsCompletedSuccessfully,
                 CancellationToken.None,

@@ -94,7 +94,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
                 IZnodeTransaction transaction = client.BeginTransaction();
                 foreach (int number in batch)
                     transaction = transaction.Delete(path / Id(number)).Create(path / Id(number + size), data);
-                Assert.True((await transaction.CommitAsync()).Committed);
+                Assert.True((await transaction.TryCommitAsync()).Committed);
             }
 
             oldest += count;

@@ -152,7 +152,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
 
     private static async Task CommitAsync(IZnodeTransaction change, CancellationToken cancellationToken)
     {
-        if (await change.CommitAsync(cancellationToken) is not { Committed: false, Error: var error })
+        if (await change.TryCommitAsync(cancellationToken) is not { Committed: false, Error: var error })
             return;
 
         throw new CliException(CliException.CodeOf(error), "The quota was not changed. " + error switch

@@ -120,7 +120,7 @@ internal sealed class ConfigurationScenario : Scenario
             await context.Others.BeginTransaction()
                 .Set(context.Root / "settings" / "low", data)
                 .Set(context.Root / "settings" / "high", data)
-                .CommitAsync(cancellationToken);
+                .TryCommitAsync(cancellationToken);
             await RecipeFixture.UntilAsync(
                 () => Task.FromResult(settings["low"] == value && settings["high"] == value), $"the settings reflect change {i}");
         }
