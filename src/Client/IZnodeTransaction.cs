@@ -92,9 +92,22 @@ public interface IZnodeTransaction
     /// <returns>This transaction, so that calls can be chained.</returns>
     IZnodeTransaction GuardedBy(IFenced holder);
 
-    /// <summary>Commits the transaction.</summary>
+    /// <summary>Commits the transaction, and throws if one of its operations fails.</summary>
     /// <param name="cancellationToken">A token that cancels the wait. A transaction that was already sent can still be applied.</param>
-    /// <returns>The outcome, with a result for each operation.</returns>
+    /// <returns>One result per operation, including guards, in the order in which they were added.</returns>
+    /// <exception cref="OutcomeUnknownException">
+    /// The connection was lost before the response arrived. The transaction may have been applied.
+    /// </exception>
+    /// <exception cref="SessionLostException">Ownership passed to <see cref="GuardedBy"/> is lost. Nothing was applied.</exception>
+    /// <exception cref="CoordinationException">
+    /// An operation failed, so nothing was applied. The exception has the path of that operation and the usual type for its error, such as
+    /// <see cref="VersionMismatchException"/>.
+    /// </exception>
+    ValueTask<IReadOnlyList<MultiResult>> CommitAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Commits the transaction, and returns the failure of an operation instead of throwing it.</summary>
+    /// <param name="cancellationToken">A token that cancels the wait. A transaction that was already sent can still be applied.</param>
+    /// <returns>The outcome. Nothing was applied unless <see cref="TransactionOutcome.Committed"/> is set.</returns>
     /// <exception cref="OutcomeUnknownException">
     /// The connection was lost before the response arrived. The transaction may have been applied.
     /// </exception>

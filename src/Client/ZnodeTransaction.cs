@@ -8,7 +8,9 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
     private const int MaxRounds = 3;
 
     private readonly List<(MultiOperation Operation, ZnodePath Path, bool IsCreate)> _operations = [];
-    private readonly List<IFenced> _guards = [];
+    
+    // The guards, by the index of their check.
+    private readonly Dictionary<int, IFenced> _guards = [];
     private bool _committed;
 
     /// <inheritdoc/>
@@ -56,8 +58,16 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
 
         // Accept any version, because other clients may change the holder's data, for example to request a release.
         Check(path, -1);
-        _guards.Add(holder);
+        _guards.Add(_operations.Count - 1, holder);
         return this;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<MultiResult>> CommitAsync(CancellationToken cancellationToken = default)
+    {
+        await LeaveContext.Now();
+        TransactionOutcome outcome = await TryCommitAsync(cancellationToken);
+        return outcome.Committed ? outcome.Results : throw FailureOf(outcome);
     }
 
     /// <inheritdoc/>
@@ -65,7 +75,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
     {
         await LeaveContext.Now();
         if (_committed)
-            throw new InvalidOperationException("CommitAsync was already called on this transaction. Begin a new transaction.");
+            throw new InvalidOperationException("A transaction can be committed only once. Begin a new transaction.");
         _committed = true;
         return await client.CallAsync(
             static (parts, transaction, token) => transaction.TryCommitAsync(parts.Operations, token), this, cancellationToken);
@@ -95,7 +105,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
 
     private async ValueTask<TransactionOutcome> SendAsync(ZnodeOperations operations, CancellationToken cancellationToken)
     {
-        foreach (IFenced guard in _guards)
+        foreach (IFenced guard in _guards.Values)
         {
             if (guard.HandleLostToken.IsCancellationRequested || guard.SafeFor <= TimeSpan.Zero)
                 throw new SessionLostException(
@@ -121,10 +131,26 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
         return new(Array.TrueForAll(results, result => result.Type != OpCode.Error), results);
     }
 
+    private CoordinationException FailureOf(TransactionOutcome outcome)
+    {
+        if (outcome.FailedIndex < 0)
+            return ServerErrors.Of(ErrorCode.RuntimeInconsistency, "transaction", ZnodePath.Root);
+
+        (_, ZnodePath path, bool isCreate) = _operations[outcome.FailedIndex];
+        return outcome.Error switch
+        {
+            ErrorCode.NoNode when _guards.ContainsKey(outcome.FailedIndex) =>
+                new SessionLostException($"The transaction was not applied because ownership of {path} is lost.", path),
+            ErrorCode.NoNode when isCreate && !path.IsRoot => new ZnodeNotFoundException(
+                path, $"Cannot create {path} because its parent {path.Parent} does not exist. Create the parent first."),
+            _ => ServerErrors.Of(outcome.Error, "transaction", path),
+        };
+    }
+
     private ZnodeTransaction Add(ZnodePath path, MultiOperation operation, bool isCreate = false)
     {
         if (_committed)
-            throw new InvalidOperationException("Cannot add an operation after CommitAsync was called. Begin a new transaction.");
+            throw new InvalidOperationException("Cannot add an operation after the commit. Begin a new transaction.");
         _operations.Add((operation, path, isCreate));
         return this;
     }

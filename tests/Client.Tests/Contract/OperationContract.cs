@@ -112,6 +112,56 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
+    public async Task A_commit_returns_the_results_or_throws_the_exception_of_the_failed_operation()
+    {
+        await using CoordinationClient client = server.Connect();
+        ZnodePath root = "/" + Guid.NewGuid().ToString("N"), parent = root / "parent", child = parent / "child", missing = root / "missing";
+
+        IReadOnlyList<MultiResult> results = await client.BeginTransaction()
+            .Create(root).Create(parent).Create(child, default, new() { Acl = Acl.ReadOnly }).CommitAsync(Cancellation);
+
+        Assert.Equal([root.Value, parent.Value, child.Value], results.Select(static result => result.Path));
+        await FailsAsync<VersionMismatchException>(parent, Begin().Set(parent, "a"u8.ToArray(), 7));
+        await FailsAsync<VersionMismatchException>(parent, Begin().Check(parent, 7));
+        await FailsAsync<ZnodeExistsException>(parent, Begin().Create(parent));
+        await FailsAsync<ZnodeNotEmptyException>(parent, Begin().Delete(parent));
+        await FailsAsync<AccessDeniedException>(child, Begin().Set(child, "a"u8.ToArray()));
+        await FailsAsync<ZnodeNotFoundException>(missing, Begin().Delete(missing));
+        string message = await FailsAsync<ZnodeNotFoundException>(missing / "a", Begin().Create(missing / "a"));
+        Assert.Contains($"its parent {missing} does not exist", message, StringComparison.Ordinal);
+        Assert.Equal(0, (await client.ExistsAsync(root, Cancellation))?.Version);
+
+        IZnodeTransaction Begin() => client.BeginTransaction().Set(root, "changed"u8.ToArray());
+
+        async Task<string> FailsAsync<T>(ZnodePath path, IZnodeTransaction transaction)
+            where T : CoordinationException
+        {
+            T failure = await Assert.ThrowsAsync<T>(async () => await transaction.Check(root, -1).CommitAsync(Cancellation));
+            Assert.Equal(path, failure.Path);
+            return failure.Message;
+        }
+    }
+
+    [Fact]
+    public async Task A_commit_reports_a_missing_holder_as_lost_ownership()
+    {
+        await using CoordinationClient client = server.Connect();
+        var holder = new UnawareHolder("/" + Guid.NewGuid().ToString("N"));
+        ZnodePath path = holder.HolderPath!.Value;
+        await client.CreateAsync(path, default, cancellationToken: Cancellation);
+
+        // The guard succeeds here, and the second delete fails.
+        await Assert.ThrowsAsync<ZnodeNotFoundException>(
+            async () => await client.BeginTransaction().GuardedBy(holder).Delete(path).Delete(path).CommitAsync(Cancellation));
+        await client.BeginTransaction().GuardedBy(holder).Delete(path).CommitAsync(Cancellation);
+
+        SessionLostException lost = await Assert.ThrowsAsync<SessionLostException>(
+            async () => await client.BeginTransaction().Check("/", -1).GuardedBy(holder).CommitAsync(Cancellation));
+        Assert.Equal(path, lost.Path);
+        Assert.Equal(ErrorCode.NoNode, (await client.BeginTransaction().GuardedBy(holder).TryCommitAsync(Cancellation)).Error);
+    }
+
+    [Fact]
     public async Task A_transaction_is_all_or_nothing()
     {
         await using CoordinationClient client = server.Connect();
@@ -205,6 +255,18 @@ public abstract class OperationContract(CoordinationServerFixture server)
         public IEnumerator<Acl> GetEnumerator() => throw new NotSupportedException();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
+    /// <summary>A holder that never notices a loss, so that only the server can reject its transactions.</summary>
+    private sealed record UnawareHolder(ZnodePath? HolderPath) : IFenced
+    {
+        public CancellationToken HandleLostToken => CancellationToken.None;
+
+        public long FencingToken => 1;
+
+        public TimeSpan SafeFor => TimeSpan.MaxValue;
+
+        public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => new(true);
     }
 }
 

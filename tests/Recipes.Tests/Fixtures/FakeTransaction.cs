@@ -36,6 +36,9 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
         return Check(holder.HolderPath!.Value, AnyVersion);
     }
 
+    public ValueTask<IReadOnlyList<MultiResult>> CommitAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException("The recipes call TryCommitAsync.");
+
     public async ValueTask<TransactionOutcome> TryCommitAsync(CancellationToken cancellationToken = default)
     {
         if (_guards.Exists(static g => g.HandleLostToken.IsCancellationRequested))
