@@ -66,7 +66,7 @@ public sealed class JobRegistrationTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("0 9 * * ? *", "EventBridge")]
+    [InlineData("0 0 2 * * ?", "^$")]
     [InlineData("0 9 1 * MON", "Unix.*Mon 2030-04-01 09:00.*Mon 2030-07-01.*Mon 2031-09-01")]
     [InlineData("0 0 9 ? * FRI#3", "^$")]
     [InlineData("0 0 9 1 * ?", "^$")]

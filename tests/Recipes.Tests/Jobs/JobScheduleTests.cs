@@ -57,8 +57,27 @@ public sealed class JobScheduleTests
     [InlineData("0 0 2 ? * FRIL", "0 0 2 * * 5L")]
     [InlineData("0 0 2 ? * */2", "0 0 2 * * 0,2,4,6")]
     [InlineData("0 0 2 2 * ?", "0 0 2 2 * *")]
+    [InlineData("0 0 2 * * ?", "0 0 2 * * *")]
+    [InlineData("0 2 * * ?", "0 2 * * *")]
+    [InlineData("0 2 ? * MON", "0 2 * * 1")]
     public void A_question_mark_without_a_numeric_weekday_means_any_day(string cron, string same) =>
         Assert.Equal(JobSchedule.Parse(same).After(DateTimeOffset.UnixEpoch), JobSchedule.Parse(cron).After(DateTimeOffset.UnixEpoch));
+
+    [Theory]
+    [InlineData("0 2 * * ? *", "minute 2 and hour *", "minute 0 and hour 2", "'0 2 * * ?'")]
+    [InlineData("30 4 1 * ? *", "minute 4 and hour 1", "minute 30 and hour 4", "'30 4 1 * ?'")]
+    [InlineData("0/15 * ? * * *", "minute * and hour ?", "minute 0/15 and hour *", "'0/15 * ? * *'")]
+    [InlineData("0 2 ? * 2-6 *", "minute 2 and hour ?", "minute 0 and hour 2", "'0 2 ? * 2-6'")]
+    public void Six_fields_that_may_end_with_a_year_are_rejected_with_both_meanings(string cron, string here, string there, string remedy)
+    {
+        string message = Assert.Throws<ArgumentException>(() => JobSchedule.Parse(cron)).Message;
+
+        Assert.All([here, "EventBridge", there, remedy], part => Assert.Contains(part, message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_stored_schedule_that_may_end_with_a_year_keeps_its_meaning() =>
+        Assert.Equal(DateTimeOffset.UnixEpoch.AddMinutes(2), JobSchedule.ParseStored("0 2 * * ? *").After(DateTimeOffset.UnixEpoch));
 
     [Fact]
     public void A_stored_schedule_with_an_ambiguous_weekday_keeps_its_meaning()

@@ -29,15 +29,12 @@ internal sealed record JobSchedule
     public static JobSchedule Parse(string cronExpression)
     {
         JobSchedule schedule = ParseStored(cronExpression);
-        return CronDialects.HasAmbiguousWeekday(schedule.Text)
-            ? throw new ArgumentException(
-                OneLine($"The cron expression '{schedule.Text}' is ambiguous: weekday 2 is MON in Quartz, but TUE in Spring and Unix cron. "
-                    + "Beside '?', write weekdays as names, such as MON, MON-FRI or FRI#3."),
-                nameof(cronExpression))
+        return CronDialects.AmbiguityOf(schedule.Text) is { } meanings
+            ? throw new ArgumentException(OneLine($"The cron expression '{schedule.Text}' is ambiguous: {meanings}"), nameof(cronExpression))
             : schedule;
     }
 
-    /// <summary>Also accepts an ambiguous weekday, which releases up to 0.10.0 stored and ran with 1 as Monday.</summary>
+    /// <summary>Also accepts the ambiguous expressions that earlier releases stored, and ran with 1 as Monday and the second first.</summary>
     public static JobSchedule ParseStored(string cronExpression)
     {
         ArgumentNullException.ThrowIfNull(cronExpression);
