@@ -11,7 +11,7 @@ namespace Coordination.AspNetCore;
 
 /// <summary>
 /// The outermost middleware. It tracks the locks that a request takes, answers the SDK's exceptions that nothing else has handled, and
-/// aborts a response that a lost lock has cut short.
+/// guards the responses that middleware writes without an endpoint.
 /// </summary>
 internal sealed class FailureMiddleware : IStartupFilter
 {
@@ -23,7 +23,7 @@ internal sealed class FailureMiddleware : IStartupFilter
         using var label = WorkLabel.Enter(static features => RequestWork.LabelOf((IFeatureCollection)features), context.Features);
         try
         {
-            await next(context);
+            await ResponseGuard.RunAsync(context, next);
         }
         catch (Exception e) when (FailureResponse.For(context, FirstFailure(context) ?? e) is { } response)
         {
@@ -31,34 +31,16 @@ internal sealed class FailureMiddleware : IStartupFilter
             return;
         }
 
-        if (FirstFailure(context) is { } failure)
+        // The error page does not accept the request's method.
+        if (FirstFailure(context) is { } failure
+            && context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed
+            && FailureResponse.For(context, failure) is { } replacement)
         {
-            // The error page does not accept the request's method.
-            if (context.Response.StatusCode == StatusCodes.Status405MethodNotAllowed && FailureResponse.For(context, failure) is { } response)
-                await response.WriteAsync();
-        }
-        else if (handles.IsResponseCutShort && ReportsSuccess(context))
-        {
-            await FailAsync(context);
+            await replacement.WriteAsync();
         }
     }
 
-    /// <summary>
-    /// After an exception, the web server sends what was flushed, such as an error event, and omits the end of the body. It leaves a completed
-    /// response alone. HTTP/1.0 marks no end, so only a reset shows the failure there.
-    /// </summary>
-    private static async Task FailAsync(HttpContext context)
-    {
-        var lost = new LockLostException("The request lost its lock while it produced its response.");
-        if (FailureResponse.For(context, lost) is { } response)
-            await response.WriteAsync();
-        else if (HttpProtocol.IsHttp10(context.Request.Protocol))
-            context.Abort();
-        else
-            throw lost;
-    }
-
-    /// <summary>Runs after a loss. It also keeps the response out of the output cache, which stores it before this middleware can act.</summary>
+    /// <summary>Runs after a loss. It also keeps the response out of the output cache, even if the handler completes it.</summary>
     private static bool IsCutShort(IFeatureCollection features)
     {
         bool isStreaming = IsStreaming(features);
@@ -72,11 +54,12 @@ internal sealed class FailureMiddleware : IStartupFilter
 
     /// <summary>
     /// Whether the handler has begun a body whose end the client cannot verify. Any of the request's tasks can call this, so it avoids the
-    /// caches of <c>HttpContext</c>.
+    /// caches of <c>HttpContext</c>. A compressor sets the content encoding at the first write, and can keep the bytes until a flush.
     /// </summary>
     private static bool IsStreaming(IFeatureCollection features) =>
         features.Get<IHttpResponseFeature>() is { Headers.ContentLength: null } response
         && (response.HasStarted
+            || response.Headers.ContentEncoding.Count > 0
             || AnnouncesBody(response.Headers.ContentType)
             || features.Get<IHttpResponseBodyFeature>()?.Writer is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 });
 
@@ -86,11 +69,4 @@ internal sealed class FailureMiddleware : IStartupFilter
     /// </summary>
     private static bool AnnouncesBody(string? contentType) =>
         contentType?.Split(';')[0].Trim().ToLowerInvariant() is not (null or MediaTypeNames.Text.Plain or MediaTypeNames.Application.Json);
-
-    /// <summary>Over HTTP/2 and HTTP/3, a WebSocket has the status 200. So has a gRPC error, whose own status is a trailer.</summary>
-    private static bool ReportsSuccess(HttpContext context) =>
-        context.Response.StatusCode is >= 200 and <= 299
-        && !HttpMethods.IsConnect(context.Request.Method)
-        && (context.Response.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) != true
-            || context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers["grpc-status"].ToString() == "0");
 }

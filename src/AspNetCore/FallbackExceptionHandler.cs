@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -20,6 +21,7 @@ internal sealed class FallbackExceptionHandler : IExceptionHandler, IDeveloperPa
         AddFirst(services, ServiceDescriptor.Singleton<IExceptionHandler, FallbackExceptionHandler>());
         AddFirst(services, ServiceDescriptor.Singleton<IDeveloperPageExceptionFilter, FallbackExceptionHandler>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<ProblemDetailsOptions>, FallbackExceptionHandler>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ResponseGuard>());
         ProblemJson.Register(services);
     }
 

@@ -156,15 +156,23 @@ internal sealed class RequestLocks : IRequestLocks
 
     private static async Task ReportLossAsync(HttpContext context)
     {
+        // A compressor would put the bytes that it has kept before the problem details.
         HttpResponse response = context.Response;
-        if (!LockProblem.CanReplace(response))
+        if (LockProblem.CanReplace(response) && response.Headers.ContentEncoding.Count == 0)
         {
-            // The response has already started, so abort the connection. A truncated stream would otherwise look complete.
-            context.Abort();
+            await LockProblem.Lost.ReplaceAsync(
+                response, "The request lost its lock or held it for too long. Some or all of its work may have been done.");
             return;
         }
 
-        await LockProblem.Lost.ReplaceAsync(response, "The request lost its lock or held it for too long. Some or all of its work may have been done.");
+        if (LostHandleScope.IsResponseCompleted)
+            return;
+
+        // A truncated body must not look complete to the caller or to a cache. Only an exception stops a cache, and none stores a WebSocket.
+        if (!LockProblem.CanReplace(response))
+            context.Abort();
+        if (response.StatusCode != StatusCodes.Status101SwitchingProtocols && !HttpMethods.IsConnect(context.Request.Method))
+            throw ResponseGuard.Failure();
     }
 
     private void Link(HttpContext context, IDistributedLockHandle handle)

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Net;
 using System.Net.WebSockets;
 using System.Text;
@@ -6,6 +7,7 @@ using Coordination.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.ResponseCompression;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -16,10 +18,21 @@ namespace Coordination.Integrations.Tests;
 public sealed class LostStreamTests(ServerFixture server) : IClassFixture<ServerFixture>, IAsyncDisposable
 {
     private const string Aborted = "aborted";
+    private const string Locked = "/locked";
 
     private readonly PlainApplication _app = new(server.Server);
 
-    public ValueTask DisposeAsync() => _app.DisposeAsync();
+    /// <summary>Counts the requests that have left the middleware. A cache can store a response after the caller has received it.</summary>
+    private readonly SemaphoreSlim _ended = new(0);
+
+    /// <summary>The last exception that left the middleware.</summary>
+    private Exception? _failure;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        _ended.Dispose();
+    }
 
     [Theory]
     [InlineData("Production", "none")]
@@ -101,6 +114,177 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
         Assert.Equal("200 12", await OutcomeAsync());
         losesAgain = true;
         Assert.Equal(Aborted, await OutcomeAsync());
+    }
+
+    [Theory]
+    [InlineData("other", Aborted)]
+    [InlineData("other rows", "200 12")]
+    public async Task Only_a_new_hold_of_the_same_lock_clears_a_loss(string laterLocks, string expected)
+    {
+        await StartAsync(async response =>
+        {
+            await using (IDistributedLockHandle handle = await AcquireAsync("rows"))
+            {
+                await response.WriteAsync("1");
+                await _app.LoseAsync(handle);
+            }
+
+            foreach (string name in laterLocks.Split(' '))
+                await (await AcquireAsync(name)).DisposeAsync();
+            await response.WriteAsync("2");
+        });
+
+        Assert.Equal(expected, await OutcomeAsync());
+    }
+
+    [Theory]
+    [InlineData("br")]
+    [InlineData("gzip")]
+    public async Task Compressed_rows_that_end_with_a_lost_lock_are_aborted(string encoding)
+    {
+        await StartBehindAsync(encoding);
+
+        foreach (string endpoint in (string[])[.. PlainApplication.Endpoints, Locked])
+        {
+            _app.Handler = context => Task.FromResult<object?>(RowsAsync(context, loses: true));
+            Assert.Equal(Aborted, await OutcomeAsync(endpoint));
+            _app.Handler = context => Task.FromResult<object?>(RowsAsync(context, loses: false));
+            Assert.Equal("200 [1,2]", await OutcomeAsync(endpoint));
+        }
+
+        async IAsyncEnumerable<int> RowsAsync(HttpContext context, bool loses)
+        {
+            await using IDistributedLockHandle handle = await HandleOfAsync(context);
+            yield return 1;
+            await context.Response.Body.FlushAsync();
+            Assert.Equal(encoding, context.Response.Headers.ContentEncoding);
+            if (loses)
+                await _app.LoseAsync(handle);
+            else
+                yield return 2;
+        }
+    }
+
+    [Theory]
+    [InlineData(true, "503 {")]
+    [InlineData(false, "200 [1]")]
+    public async Task Rows_that_wait_in_the_compressor_are_replaced_after_a_loss(bool loses, string expected)
+    {
+        _app.Handler = async context =>
+        {
+            context.Response.ContentType = "application/json";
+            await using (IDistributedLockHandle handle = await HandleOfAsync(context))
+            {
+                await context.Response.Body.WriteAsync("[1"u8.ToArray());
+                Assert.False(context.Response.HasStarted);
+                if (loses)
+                    await _app.LoseAsync(handle);
+            }
+
+            await context.Response.Body.WriteAsync("]"u8.ToArray());
+            return null;
+        };
+        await StartBehindAsync("br");
+
+        Assert.StartsWith(expected, await OutcomeAsync(), StringComparison.Ordinal);
+        Assert.StartsWith(expected, await OutcomeAsync(Locked), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("response cache", "/api", "1.1")]
+    [InlineData("response cache", "/api", "1.0")]
+    [InlineData("response cache", "/mvc", "1.1")]
+    [InlineData("response cache", Locked, "1.1")]
+    [InlineData("output cache", Locked, "1.1")]
+    public async Task A_cache_stores_only_a_complete_response(string cache, string endpoint, string version)
+    {
+        int calls = 0;
+        _app.Handler = async context =>
+        {
+            context.Response.Headers.CacheControl = "public,max-age=3600";
+            await using IDistributedLockHandle handle = await HandleOfAsync(context);
+            await context.Response.WriteAsync(FormattableString.Invariant($"call {++calls}"));
+            if (calls == 1)
+                await _app.LoseAsync(handle);
+            return null;
+        };
+        await StartBehindAsync(cache);
+        _app.Http.DefaultRequestVersion = Version.Parse(version);
+
+        Assert.Equal(Aborted, await OutcomeAsync(endpoint));
+        Assert.True(await _ended.WaitAsync(Hang.Limit));
+        Assert.Equal("200 call 2", await OutcomeAsync(endpoint));
+        Assert.True(await _ended.WaitAsync(Hang.Limit));
+        Assert.Equal("200 call 2", await OutcomeAsync(endpoint));
+    }
+
+    [Theory]
+    [InlineData("none", "/api", "1.1")]
+    [InlineData("none", "/api", "1.0")]
+    [InlineData("none", "/mvc", "1.1")]
+    [InlineData("none", "/middleware", "1.1")]
+    [InlineData("none", Locked, "1.0")]
+    [InlineData("br", "/api", "1.1")]
+    [InlineData("response cache", "/api", "1.1")]
+    [InlineData("output cache", "/api", "1.1")]
+    public async Task A_response_that_the_handler_completes_after_a_loss_ends_normally(string middleware, string endpoint, string version)
+    {
+        var aborted = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _app.Handler = async context =>
+        {
+            AbortRecorder.Install(context, aborted);
+            context.Response.ContentType = "text/plain";
+            await using IDistributedLockHandle handle = await HandleOfAsync(context);
+            await context.Response.WriteAsync("row ");
+            await _app.LoseAsync(handle);
+            await context.Response.WriteAsync("error");
+            await context.Response.CompleteAsync();
+            return null;
+        };
+        await StartBehindAsync(middleware);
+        _app.Http.DefaultRequestVersion = Version.Parse(version);
+
+        Assert.Equal("200 row error", await OutcomeAsync(endpoint));
+        Assert.False(await aborted.Task.WaitAsync(Hang.Limit));
+        Assert.DoesNotContain(_app.Services.GetFakeLogCollector().GetSnapshot(), static log => log.Level >= LogLevel.Error);
+    }
+
+    [Fact]
+    public async Task A_WebSocket_under_RequireLock_is_aborted_without_an_error()
+    {
+        var aborted = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _app.Handler = async context =>
+        {
+            AbortRecorder.Install(context, aborted);
+            using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync();
+            await _app.LoseAsync(await HandleOfAsync(context));
+            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, "lost", CancellationToken.None);
+            return null;
+        };
+        await StartBehindAsync("WebSockets");
+        using var client = new ClientWebSocket();
+        using var invoker = new HttpMessageInvoker(new SocketsHttpHandler { UseProxy = false });
+
+        await client.ConnectAsync(new($"ws://{_app.Http.BaseAddress!.Authority}{Locked}"), invoker, Cancellation).WaitAsync(Hang.Limit);
+
+        Assert.True(await aborted.Task.WaitAsync(Hang.Limit));
+        Assert.True(await _ended.WaitAsync(Hang.Limit));
+        Assert.Null(_failure);
+    }
+
+    [Fact]
+    public async Task A_response_of_a_middleware_is_aborted_too()
+    {
+        _app.Handler = async context =>
+        {
+            await using IDistributedLockHandle handle = await AcquireAsync("rows");
+            await context.Response.WriteAsync("row");
+            await _app.LoseAsync(handle);
+            return null;
+        };
+        await StartBehindAsync("none");
+
+        Assert.Equal(Aborted, await OutcomeAsync("/middleware"));
     }
 
     [Theory]
@@ -290,6 +474,49 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
     }
 
     private ValueTask<IDistributedLockHandle> AcquireAsync(string name) => _app.Locks.CreateLock(name).AcquireAsync();
+
+    /// <summary>Returns the handle of <c>RequireLock</c> on that endpoint, and acquires a lock on the others.</summary>
+    private ValueTask<IDistributedLockHandle> HandleOfAsync(HttpContext context) =>
+        context.Request.Path == Locked ? new(context.RequestServices.GetRequiredService<IDistributedLockHandle>()) : AcquireAsync("rows");
+
+    /// <summary>Runs the handler behind a compressor or a cache, also with <c>RequireLock</c> and without an endpoint.</summary>
+    private Task StartBehindAsync(string middleware) => _app.StartAsync(
+        add: coordination => coordination.Services
+            .AddResponseCaching()
+            .Configure<BrotliCompressionProviderOptions>(static brotli => brotli.Level = CompressionLevel.Optimal)
+            .AddOutputCache(static cache => cache.AddBasePolicy(static policy => policy.Expire(Hang.Limit)))
+            .AddResponseCompression(compression => compression.Providers.Add(
+                middleware == "br" ? typeof(BrotliCompressionProvider) : typeof(GzipCompressionProvider))),
+        use: app =>
+        {
+            app.Use(async (context, next) =>
+            {
+                try
+                {
+                    await next(context);
+                }
+                catch (Exception e)
+                {
+                    _failure = e;
+                    throw;
+                }
+                finally
+                {
+                    _ended.Release();
+                }
+            });
+            _ = middleware switch
+            {
+                "br" or "gzip" => app.UseResponseCompression(),
+                "response cache" => app.UseResponseCaching(),
+                "output cache" => app.UseOutputCache(),
+                "WebSockets" => app.UseWebSockets(),
+                _ => app,
+            };
+            app.Map("/middleware", branch => branch.Run(context => _app.Handler(context)));
+            app.Map(Locked, async (HttpRequest request) => await _app.Handler(request.HttpContext) ?? Results.Empty)
+                .RequireLock("endpoint", Hang.Limit);
+        });
 
     private Task StartAsync(Func<HttpResponse, Task> write, HttpProtocols protocol = HttpProtocols.Http1)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Reflection;
 using Coordination.Client;
 using Coordination.Recipes;
@@ -22,7 +23,8 @@ internal sealed class PlainApplication(EmbeddedServer server) : IAsyncDisposable
 
     private WebApplication _app = null!;
 
-    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
+    public HttpClient Http { get; } =
+        new(new SocketsHttpHandler { UseProxy = false, AutomaticDecompression = DecompressionMethods.All }) { Timeout = Hang.Limit };
 
     public Func<HttpContext, Task<object?>> Handler { get; set; } = null!;
 

@@ -17,21 +17,29 @@ internal sealed class LostHandleScope(Func<object, bool> isStreaming, object req
 
     // The request's handles that are neither released nor disposed, by the path of their lock.
     private Dictionary<ZnodePath, HashSet<Entry>>? _open;
+
+    // The locks whose lost handle was disposed while the response streamed, and that the request has not acquired again.
+    private HashSet<ZnodePath>? _lostWhileStreaming;
     private volatile bool _hasDisposedLoss;
-    private bool _wasCutShort;
+    private volatile bool _isCompleted;
 
     public static bool HasLoss => Current.Value is { } scope && (scope._hasDisposedLoss || scope.HasOpenLoss);
 
+    /// <summary>Whether the application has ended the response itself, and so declared it whole.</summary>
+    public static bool IsResponseCompleted => Current.Value is { _isCompleted: true };
+
     /// <summary>
-    /// Whether the request streamed its response under a handle that it lost, and has acquired nothing in its place. A response that begins
+    /// Whether the request streamed its response under a handle that it lost, and has not acquired that lock again. A response that begins
     /// after the disposal does not count, because the handler can have chosen it in view of the loss.
     /// </summary>
-    public bool IsResponseCutShort
+    public static bool IsResponseCutShort => Current.Value is { } scope && scope.HasStreamedUnderLoss && !scope._isCompleted;
+
+    private bool HasStreamedUnderLoss
     {
         get
         {
             lock (_gate)
-                return _wasCutShort || (HasOpenLoss && IsStreaming);
+                return _lostWhileStreaming is { Count: > 0 } || (HasOpenLoss && IsStreaming);
         }
     }
 
@@ -59,10 +67,12 @@ internal sealed class LostHandleScope(Func<object, bool> isStreaming, object req
         entry?.Scope.Remove(entry, isLost: true);
     }
 
+    public static void RecordCompletion() => Current.Value?._isCompleted = true;
+
     public void Dispose()
     {
         lock (_gate)
-            (_request, _open) = (null, null);
+            (_request, _open, _lostWhileStreaming) = (null, null, null);
     }
 
     private Entry? Add(ZnodePath path, CancellationToken lost)
@@ -72,7 +82,7 @@ internal sealed class LostHandleScope(Func<object, bool> isStreaming, object req
             if (_request is null)
                 return null;
 
-            _wasCutShort = false;
+            _lostWhileStreaming?.Remove(path);
             _open ??= [];
             if (!_open.TryGetValue(path, out HashSet<Entry>? entries))
                 _open.Add(path, entries = []);
@@ -94,7 +104,8 @@ internal sealed class LostHandleScope(Func<object, bool> isStreaming, object req
 
             if (entries.Count == 0)
                 _open.Remove(entry.Path);
-            _wasCutShort |= isLost && IsStreaming;
+            if (isLost && IsStreaming)
+                (_lostWhileStreaming ??= []).Add(entry.Path);
         }
     }
 
