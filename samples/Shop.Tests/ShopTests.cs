@@ -39,6 +39,29 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Test_host_gets_its_own_server_even_if_a_variable_names_its_environment()
+    {
+        string? earlier = Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT");
+        Environment.SetEnvironmentVariable("ASPNETCORE_ENVIRONMENT", "Test");
+        try
+        {
+            IServiceProvider isolated = _first.WithWebHostBuilder(static web =>
+                web.UseEnvironment("Test").ConfigureServices(static services => services.AddEmbeddedCoordinationServer())).Services;
+
+            await using IDistributedLockHandle shared = await Order(_second.Services).AcquireAsync();
+            await using IDistributedLockHandle? own = await Order(isolated).TryAcquireAsync();
+            Assert.NotNull(own);
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("ASPNETCORE_ENVIRONMENT", earlier);
+        }
+
+        static IDistributedLock Order(IServiceProvider services) =>
+            services.GetRequiredService<IDistributedLockProvider>().CreateLock("orders/7");
+    }
+
+    [Fact]
     public async Task Order_that_one_instance_has_locked_cannot_be_paid_on_the_other()
     {
         using HttpClient second = _second.CreateClient();

@@ -35,6 +35,9 @@ internal sealed class CoordinationBuilder(IServiceCollection services, object? s
 
     public string OptionsName { get; } = NameOf(serviceKey);
 
+    /// <summary>Evaluated at registration, because a test host is recognizable only until it has built the application.</summary>
+    public bool IsUnderTestHost { get; } = TestHost.IsCalling();
+
     /// <summary>Whether a container without a hosted server has created this client, as the temporary one of an early configuration read can.</summary>
     public bool HadClientWithoutServer { get; set; }
 

@@ -11,6 +11,10 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class EmbeddedServerRules(IServiceProvider services, object? key)
 {
+    private const string Remedy =
+        "An embedded server gives each instance its own locks, leaders and data. In a deployment, remove that call. In a test, call "
+        + "UseEmbeddedCoordinationServer, use the Development environment, or set a name with 'Test' in code and not in a variable or argument.";
+
     private readonly IEmbeddedEndpoint? _server = CoordinationBuilder.EndpointOf(services, key) as IEmbeddedEndpoint;
 
     /// <summary>Whether the embedded server may take the place of an address.</summary>
@@ -19,6 +23,13 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
     private IHostEnvironment? Host => services.GetService<IHostEnvironment>();
 
     private bool IsDevelopmentOrTest => Host is { } host && (host.IsDevelopment() || NamesTest(host.EnvironmentName));
+
+    // A deployment can have a name such as "Test" too. Only a name from code, or a test host, shows that the process is a test.
+    private string? OriginOfUnprovenTest =>
+        _server is { IsPerHost: true } && BuildTool.Current is null && Host is { } host && NamesTest(host.EnvironmentName)
+        && !services.GetServices<CoordinationBuilder>().Any(static client => client.IsUnderTestHost)
+            ? SettingSources.OriginOfEnvironment(host.EnvironmentName)
+            : null;
 
     // A host can embed a server for one client, which then has no address, and use a real ensemble with another.
     private bool IsForThisClient => _server is not null && !services.GetServices<CoordinationBuilder>().Any(other =>
@@ -51,15 +62,24 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
             ? hooks with { ConfigureTls = null, ChooseAccess = path => Usable(hooks.ChooseAccess?.Invoke(path)) }
             : hooks;
 
-    /// <summary>Returns an error if a client's final options have an address although the embedded server is for that client, or null.</summary>
-    public string? FindConflict(CoordinationOptions options) => options.ConnectionString.Length > 0 && IsForThisClient
-        ? $"The client has the connection string '{options.ConnectionString}', and the application also calls AddEmbeddedCoordinationServer "
-            + (Host is { } host ? $"in the environment '{host.EnvironmentName}'. " : "without a host environment. ")
-            + (MayReplaceAddress
-                ? "The embedded server cannot replace a connection string that is set in PostConfigure. Set it in Configure instead."
-                : "An embedded server gives each instance its own locks, leaders and data. In a deployment, remove that call. In a test, use the "
-                    + "Development environment or one with 'Test' in its name, or call UseEmbeddedCoordinationServer.")
-        : null;
+    /// <summary>Returns an error if a client has an address that the embedded server must not or cannot replace, or null.</summary>
+    public string? FindConflict(CoordinationOptions options)
+    {
+        // The address is removed in this case too, because the process may be a test, which must not reach the configured servers.
+        if (options is { WasRedirected: true, ConnectionString.Length: 0 } && OriginOfUnprovenTest is { } origin)
+        {
+            return "The client has a connection string, and the application also calls AddEmbeddedCoordinationServer in the environment "
+                + $"'{Host?.EnvironmentName}', which comes from {origin}. {Remedy}";
+        }
+
+        return options.ConnectionString.Length > 0 && IsForThisClient
+            ? $"The client has the connection string '{options.ConnectionString}', and the application also calls AddEmbeddedCoordinationServer "
+                + (Host is { } host ? $"in the environment '{host.EnvironmentName}'. " : "without a host environment. ")
+                + (MayReplaceAddress
+                    ? "The embedded server cannot replace a connection string that is set in PostConfigure. Set it in Configure instead."
+                    : Remedy)
+            : null;
+    }
 
     /// <summary>Ignores case only at the start of a word, so that "e2e-test" matches and "latest" does not.</summary>
     private static bool NamesTest(string environment) => Enumerable.Range(0, environment.Length).Any(at => environment.AsSpan(at).StartsWith(

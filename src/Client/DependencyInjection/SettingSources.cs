@@ -1,5 +1,6 @@
 using System.Collections;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Client;
 
@@ -8,6 +9,8 @@ internal static class SettingSources
 {
     /// <summary>The providers of .NET, and the secret stores of Azure and AWS.</summary>
     private static readonly string[] KnownNamespaces = ["Microsoft.Extensions.Configuration.", "Azure.Extensions.", "Amazon.Extensions."];
+
+    private static readonly string[] EnvironmentVariables = ["ASPNETCORE_ENVIRONMENT", "DOTNET_ENVIRONMENT"];
 
     /// <summary>Reads a setting that has several keys. The latest source wins, and within one source, the first key.</summary>
     /// <returns>Null if all keys are empty.</returns>
@@ -45,13 +48,28 @@ internal static class SettingSources
     public static bool IsGivenToProcess(string address)
     {
         IEnumerable<string> variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static each => $"{each.Key}={each.Value}");
-        string[] arguments = Environment.GetCommandLineArgs();
-        return variables.Concat(arguments).Concat(arguments.Zip(arguments.Skip(1), static (name, value) => $"{name}={value}"))
-            .Select(static setting => setting.Split('=', 2))
-            .Any(setting => setting is [var name, var value] && value == address && NamesConnectionString(name));
+        return KeysOf(variables.Concat(Arguments()), address).Any(NamesConnectionString);
     }
 
+    /// <summary>Returns the variable or argument that gave the process an environment name, or null if none did.</summary>
+    public static string? OriginOfEnvironment(string name) =>
+        KeysOf(Arguments(), name).Any(static key => key.TrimStart('-', '/').Equals(HostDefaults.EnvironmentKey, StringComparison.OrdinalIgnoreCase))
+            ? "--environment"
+            : Array.Find(EnvironmentVariables, variable => Environment.GetEnvironmentVariable(variable) == name);
+
     public static bool NamesConnectionString(string key) => key.Contains(nameof(CoordinationOptions.ConnectionString), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The process's arguments, and each pair of them as <c>NAME=VALUE</c>.</summary>
+    private static IEnumerable<string> Arguments()
+    {
+        string[] arguments = Environment.GetCommandLineArgs();
+        return arguments.Concat(arguments.Zip(arguments.Skip(1), static (name, value) => $"{name}={value}"));
+    }
+
+    private static IEnumerable<string> KeysOf(IEnumerable<string> settings, string value) => settings
+        .Select(static setting => setting.Split('=', 2))
+        .Where(pair => pair is [_, var given] && given == value)
+        .Select(static pair => pair[0]);
 
     private static IConfigurationProvider? SupplierOf(IConfiguration? configuration, string key) =>
         ProvidersOf(configuration).LastOrDefault(provider => provider.TryGet(key, out _));

@@ -80,8 +80,8 @@ public static class CoordinationServerServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Runs an embedded server for the lifetime of the host and registers its address. In the Development environment, and in one with
-    /// "Test" in its name, every client of the host connects to it. Elsewhere, a client that also has a connection string fails the start.
+    /// Runs an embedded server for the lifetime of the host and registers its address. In the Development environment, and if code sets
+    /// a name with "Test", every client of the host connects to it. Elsewhere, a client that also has a connection string fails the start.
     /// If one of several clients has no connection string, the server is for that client.
     /// Calling this method again configures the same server.
     /// </summary>

@@ -132,4 +132,100 @@ public sealed class EmbeddedServerRuleTests
 
     private static string AddressOf(IServiceProvider services, string? name) =>
         services.GetRequiredService<IOptionsMonitor<CoordinationOptions>>().Get(name).ConnectionString;
+
+    /// <summary>These tests run alone, because they set variables of the process.</summary>
+    [Collection(nameof(ProcessWideTracing))]
+    public sealed class WithVariable : IDisposable
+    {
+        private const string Web = "ASPNETCORE_ENVIRONMENT";
+        private const string Generic = "DOTNET_ENVIRONMENT";
+
+        private readonly Dictionary<string, string?> _earlier = new[] { Web, Generic }.ToDictionary(
+            static name => name, static name => Environment.GetEnvironmentVariable(name), StringComparer.Ordinal);
+
+        public void Dispose()
+        {
+            foreach ((string name, string? value) in _earlier)
+                Environment.SetEnvironmentVariable(name, value);
+        }
+
+        [Theory]
+        [InlineData(Web, "Test")]
+        [InlineData(Generic, "UserAcceptanceTest")]
+        public Task A_test_name_from_a_variable_fails_the_start(string variable, string environment)
+        {
+            Environment.SetEnvironmentVariable(variable, environment);
+            return Assert.AllAsync(Registrations, async registration =>
+            {
+                HostApplicationBuilder builder = Builder(environment);
+                Register(builder, registration);
+                builder.Services.AddEmbeddedCoordinationServer();
+                using IHost host = builder.Build();
+
+                string message = (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message;
+
+                Assert.All(
+                    [variable, $"'{environment}'", "UseEmbeddedCoordinationServer"],
+                    part => Assert.Contains(part, message, StringComparison.Ordinal));
+            });
+        }
+
+        [Theory]
+        [InlineData("Development", "Development")]
+        [InlineData("Test", "Development")]
+        [InlineData("Test", "Testing")]
+        [InlineData("Production", "Test")]
+        public void Development_and_a_name_from_code_use_the_embedded_server(string variable, string environment)
+        {
+            Environment.SetEnvironmentVariable(Web, variable);
+            Assert.All(Registrations, registration =>
+            {
+                HostApplicationBuilder builder = Builder(environment);
+                string? name = Register(builder, registration);
+                builder.Services.AddEmbeddedCoordinationServer();
+                using IHost host = builder.Build();
+
+                Assert.Empty(AddressOf(host.Services, name));
+            });
+        }
+
+        [Theory]
+        [InlineData(false)]
+        [InlineData(true)]
+        public async Task A_host_without_an_address_or_with_the_tests_own_server_starts(bool hasOwnServer)
+        {
+            Environment.SetEnvironmentVariable(Web, "Test");
+            await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+            HostApplicationBuilder builder =
+                hasOwnServer ? Builder("Test") : Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = "Test" });
+            builder.AddCoordination().UseTestClock().Services.AddEmbeddedCoordinationServer();
+            if (hasOwnServer)
+                builder.Services.UseEmbeddedCoordinationServer(server);
+            using IHost host = builder.Build();
+
+            await host.StartAsync();
+
+            Assert.Empty(AddressOf(host.Services, name: null));
+            await host.StopAsync();
+        }
+
+        [Fact]
+        public void Beside_a_client_without_an_address_the_default_client_does_not_fall_back_to_its_servers()
+        {
+            Environment.SetEnvironmentVariable(Web, "Test");
+            Assert.All(Registrations, registration =>
+            {
+                HostApplicationBuilder builder = Builder("Test");
+                string? name = Register(builder, registration);
+                builder.Services.AddEmbeddedCoordinationServer().AddKeyedCoordination("local");
+                using IHost host = builder.Build();
+
+                Assert.Empty(AddressOf(host.Services, "local"));
+                if (registration == "default")
+                    Assert.Throws<OptionsValidationException>(() => AddressOf(host.Services, name));
+                else
+                    Assert.Equal(Address, AddressOf(host.Services, name));
+            });
+        }
+    }
 }

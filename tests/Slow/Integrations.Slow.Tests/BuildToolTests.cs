@@ -99,6 +99,21 @@ public sealed class BuildToolTests : IAsyncLifetime
         Assert.Equal(0, _proxy.AcceptedConnections);
     }
 
+    [Theory]
+    [InlineData("--environment Test")]
+    [InlineData("--Environment=UserAcceptanceTest")]
+    [InlineData("/environment Test")]
+    [InlineData("environment=Test")]
+    public async Task Without_a_tool_a_test_name_from_an_argument_refuses_the_embedded_server(string arguments)
+    {
+        ProcessResult result = await TryRunAsync(
+            Setup.Embedded, ["run", "--no-build", "--configuration", Configuration, "--", .. arguments.Split(' '), "--urls=http://127.0.0.1:0"]);
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.Contains("UseEmbeddedCoordinationServer", result.Everything, StringComparison.Ordinal);
+        Assert.Equal(0, _proxy.AcceptedConnections);
+    }
+
     private async Task<string> RunAsync(Setup setup, params string[] arguments)
     {
         ProcessResult result = await TryRunAsync(setup, arguments);

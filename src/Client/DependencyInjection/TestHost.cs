@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Coordination.Recipes;
+namespace Coordination.Client;
 
 internal static class TestHost
 {
