@@ -8,7 +8,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
     private const int MaxRounds = 3;
 
     private readonly List<(MultiOperation Operation, ZnodePath Path, bool IsCreate)> _operations = [];
-    
+
     // The guards, by the index of their check.
     private readonly Dictionary<int, IFenced> _guards = [];
     private bool _committed;
