@@ -513,7 +513,7 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
                 "WebSockets" => app.UseWebSockets(),
                 _ => app,
             };
-            app.Map("/middleware", branch => branch.Run(context => _app.Handler(context)));
+            app.Map("/middleware", branch => branch.Run(async context => await _app.Handler(context)));
             app.Map(Locked, async (HttpRequest request) => await _app.Handler(request.HttpContext) ?? Results.Empty)
                 .RequireLock("endpoint", Hang.Limit);
         });
