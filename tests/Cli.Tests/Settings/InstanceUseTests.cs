@@ -99,6 +99,16 @@ public sealed class InstanceUseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Waiting_succeeds_for_a_key_that_resembles_a_property_if_the_application_reads_it()
+    {
+        await SucceedAsync("set Shop:Zones x");
+        using IHost host = Build("a");
+        Assert.Equal("x", host.Services.GetRequiredService<IConfiguration>()["Shop:Zones"]);
+
+        (await RunAsync($"set Shop:Zones y {Wait}")).Expect(ExitCodes.Success, "1 applied");
+    }
+
+    [Fact]
     public async Task A_subscriber_that_threw_fails_only_the_changes_of_its_options_and_nothing_is_undone()
     {
         await SucceedAsync("set Shop:Timeout 1");

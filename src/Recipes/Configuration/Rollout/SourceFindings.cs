@@ -28,7 +28,10 @@ internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[]
             .Concat(findings.Select(static finding => new ConfigurationWarning(finding.Key, $"'{finding.Key}' {finding.Warning}")))
             .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
             .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase);
-        IEnumerable<KeyNote> misspelled = findings.Where(static finding => finding.IsUnknownKey).Select(static finding => new KeyNote(finding.Key, KeyNoteKind.Misspelled, ""));
+
+        // The application may read a key itself that only resembles a property.
+        IEnumerable<KeyNote> misspelled = findings.Where(finding => finding.IsUnknownKey && !provider.DirectReads.Reach(finding.Key))
+            .Select(static finding => new KeyNote(finding.Key, KeyNoteKind.Misspelled, ""));
         return new([.. ofSetup.Distinct(), .. ofEarlyReads, .. ofKeys], [.. overridden.Select(static found => found.Note), .. misspelled]);
     }
 

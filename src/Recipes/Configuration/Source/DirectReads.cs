@@ -20,6 +20,8 @@ internal sealed class DirectReads
 
     public void AddSection(string section) => Add(_sections, section);
 
+    public bool Reach(string path) => _keys.ContainsKey(path) || _sections.ContainsKey(path);
+
     /// <summary>Whether these reads have the same results in two sets of values.</summary>
     public bool Agree(ConfigurationValues x, ConfigurationValues y) => x == y || (!IsFull && KeyReads.Agree(_keys.Keys, _sections.Keys, x, y));
 

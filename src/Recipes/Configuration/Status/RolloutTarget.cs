@@ -23,19 +23,17 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
         if (layout is not null && report.Layout != layout)
             return (RolloutState.Unknown, $"The instance uses the {report.Layout} layout, not {layout}.", false);
 
-        bool isProcessed = true;
-        foreach ((string subtree, long processed) in report.Zxids)
+        foreach (string subtree in report.Zxids.Keys)
         {
             if (!_zxids.TryGetValue(subtree, out long? target))
                 _zxids[subtree] = target = await ReadAsync(PathOf(subtree), cancellationToken);
             if (target is null)
                 return (RolloutState.Unknown, "This client has no permission to read the instance's configuration.", false);
-
-            // An instance that failed to read the configuration cannot report the zxid of the latest change. Treat the change as processed
-            // if the instance wrote its report after that change.
-            isProcessed &= report.ReadFailed ? writtenAt > target : target == 0 ? processed == 0 : processed >= target;
         }
 
+        // An instance that failed to read the configuration cannot report the zxid of the latest change. Treat the change as processed
+        // if the instance wrote its report after that change.
+        bool isProcessed = report.ReadFailed ? report.Zxids.Keys.All(subtree => writtenAt > _zxids[subtree]) : IsReachedBy(report);
         string? rejection = report.Rejection is { } text ? InstanceReport.Clean(text) : null;
         if (isProcessed && rejection is null && report.LostSubscriber is { } lost)
             return (RolloutState.Unknown, InstanceReport.Clean(lost), false);
