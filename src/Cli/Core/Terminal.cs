@@ -50,6 +50,7 @@ internal class Terminal
             throw CliException.Usage("The file name is empty or invalid.");
         if (PastedContent.IsContentInsteadOfPath(file))
             throw CliException.Usage($"A file name {PastedContent.Refusal}.");
+        InputFile.RequireReadableArgument(file, "rename the file");
         return file is ['~', '/' or '\\', .. var rest] && (Variable("HOME") ?? Variable("USERPROFILE")) is { } home
             ? Path.GetFullPath(rest, home)
             : Path.GetFullPath(file, WorkingDirectory);

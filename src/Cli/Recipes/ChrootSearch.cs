@@ -5,25 +5,28 @@ using Coordination.Recipes;
 namespace Coordination.Cli.Recipes;
 
 /// <summary>Looks for the chroot of an application that uses a lock. Servers do not know their clients' chroots.</summary>
-internal sealed class ChrootSearch(ICoordinationClient client)
+/// <param name="likelyDepth">The number of levels that the chroot probably has. At least two are searched.</param>
+internal sealed class ChrootSearch(ICoordinationClient client, int likelyDepth = 0)
 {
-    private const int Levels = 2;
+    private const int MinLevels = 2;
     private const int MaxPerLevel = 1000;
 
     /// <summary>The znodes under it are parts of lock names, and no chroots.</summary>
     private static readonly ZnodePath Locks = new LockOptions().BasePath;
 
-    /// <summary>Returns a known root, or else a znode in the top two levels, that has the path under it. Returns null if it finds none.</summary>
+    public static ZnodePath Under(ZnodePath chroot, ZnodePath path) => chroot.IsRoot ? path : new(chroot.Value + path.Value);
+
+    /// <summary>Returns a known root, or else a znode in the top levels, that has the path under it. Returns null if it finds none.</summary>
     public async Task<ZnodePath?> FindAsync(ZnodePath path, IEnumerable<ZnodePath> knownRoots, CancellationToken cancellationToken)
     {
-        ZnodePath[] candidates = [.. knownRoots.Where(static root => !root.IsRoot)];
+        ZnodePath[] candidates = [.. knownRoots];
         ZnodePath[] level = [ZnodePath.Root];
         for (int depth = 0; ; depth++)
         {
-            ZnodeStat?[] found = await Task.WhenAll(candidates.Select(root => StatAsync(new(root.Value + path.Value), cancellationToken)));
+            ZnodeStat?[] found = await Task.WhenAll(candidates.Select(root => StatAsync(Under(root, path), cancellationToken)));
             if (Array.FindIndex(found, static stat => stat is not null) is >= 0 and int index)
                 return candidates[index];
-            if (depth == Levels)
+            if (depth == Math.Max(MinLevels, likelyDepth))
                 return null;
 
             candidates = level = await ListNextLevelAsync(level, cancellationToken);

@@ -129,6 +129,8 @@ internal sealed class LockCommand : CliCommand
             throw CliException.Usage("Give one lock name, then '--' and the command, as in 'coordination lock deploy -- ./deploy.sh'.");
         if (call.Get(_sessionTimeout) is { } timeout && (call.InShell || timeout < TimeSpan.FromSeconds(1) || timeout > LongestTimeout))
             throw CliException.Usage("--session-timeout must be between 1s and 24d, and cannot be used in the shell.");
+        InputFile.RequireReadableArgument(name, "use another lock name");
+        InputFile.RequireReadableArgument(string.Concat(command), "put the command into a script and run that");
         return (name, command);
     }
 

@@ -50,7 +50,8 @@ internal sealed class LockTarget
         if (!_isPath && AdviceFor(survey) is { } applications)
             throw Refusal(applications);
 
-        if (await new ChrootSearch(client).FindAsync(Path, survey.Applications.Select(static one => one.Root), cancellationToken) is not { } chroot)
+        IEnumerable<ZnodePath> roots = survey.Applications.Select(static one => one.Root).Where(static root => !root.IsRoot);
+        if (await new ChrootSearch(client).FindAsync(Path, roots, cancellationToken) is not { } chroot)
             return;
 
         string advice = survey.Applications.FirstOrDefault(one => one.Root == chroot) is { } owner
@@ -81,7 +82,7 @@ internal sealed class LockTarget
             ? $"Each registered application has its own locks. To take one, pass --app with one of: {ZnodeOptions.Some(names)}."
             : null;
 
-    /// <summary>Refuses a path that repeats the chroot, and a chroot that may be a mistake for an application's. The lock would create it.</summary>
+    /// <summary>Refuses a path that repeats the chroot, and a missing chroot that may be a mistake for another. The lock would create it.</summary>
     private async Task CheckChrootAsync(CoordinationClient client, CancellationToken cancellationToken)
     {
         (ICoordinationClient outside, ZnodePath chroot) = client.WithoutChroot();
@@ -92,11 +93,23 @@ internal sealed class LockTarget
         }
 
         if (await MissingChroot.IsMissingAsync(outside, chroot, cancellationToken)
-            && AdviceFor(await ApplicationSurvey.ReadAsync(outside, cancellationToken)) is { } advice)
+            && await FindAlternativeAsync(outside, chroot, cancellationToken) is { } advice)
         {
             throw CliException.Usage($"The chroot {chroot} does not exist, so the command did not run. {advice} "
                 + $"If the chroot is right, first run 'coordination create -p {chroot}' without it.");
         }
+    }
+
+    /// <summary>Describes what the user may have meant by a missing chroot. Returns null if nothing suggests a mistake.</summary>
+    private async Task<string?> FindAlternativeAsync(ICoordinationClient outside, ZnodePath missing, CancellationToken cancellationToken)
+    {
+        if (AdviceFor(await ApplicationSurvey.ReadAsync(outside, cancellationToken)) is { } applications)
+            return applications;
+
+        ChrootSearch search = new(outside, likelyDepth: missing.Value.AsSpan().Count('/'));
+        return !Path.IsRoot && await search.FindAsync(Path, [ZnodePath.Root], cancellationToken) is { } other
+            ? $"{ChrootSearch.Under(other, Path)} exists, and is a different lock. To take it, pass '--server HOST:PORT{other.Value.TrimEnd('/')}'."
+            : null;
     }
 
     private CliException Refusal(string advice) => CliException.Usage(

@@ -1,3 +1,5 @@
+using Coordination.Server.Storage;
+
 namespace Coordination.Cli.Recipes;
 
 /// <summary>Finds a program as a shell does. .NET's own search would prefer a file in the tool's folder or the working directory.</summary>
@@ -28,6 +30,8 @@ internal static class ProgramSearch
             return program;
         if (files is [var first, ..])
             throw new CliException(CannotRun, $"Cannot run {first} because it is not executable. Run 'chmod +x' on it.");
+        if (hasFolder)
+            RequireMissing(Path.GetFullPath(name, terminal.WorkingDirectory));
 
         string advice = name.Contains(' ') ? " Pass the program and each argument separately, or run a shell: sh -c '...'."
             : !hasFolder && File.Exists(Path.Combine(terminal.WorkingDirectory, name)) ? $" To run the file in this folder, write ./{name}."
@@ -36,6 +40,20 @@ internal static class ProgramSearch
         // Show only the first word, because the user may have quoted a whole command line that contains a secret.
         string shown = hasFolder || !name.Contains(' ') ? name : name.Split(' ')[0] + " ...";
         throw new CliException(NotFound, $"The command '{shown}' was not found{(hasFolder ? "" : " on the PATH")}.{advice}");
+    }
+
+    /// <summary>Refuses a path that is not simply missing. As in a shell, this does not apply to the folders of the PATH.</summary>
+    private static void RequireMissing(string path)
+    {
+        try
+        {
+            if (PathAccess.DirectoryExists(path))
+                throw new CliException(CannotRun, $"Cannot run {path} because it is a folder.");
+        }
+        catch (PathDeniedException e)
+        {
+            throw new CliException(CannotRun, $"Cannot run {path}: Permission denied. {PathAccess.Remedy}", e);
+        }
     }
 
     private static bool IsExecutable(string file) =>

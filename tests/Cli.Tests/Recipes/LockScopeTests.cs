@@ -97,6 +97,24 @@ public sealed class LockScopeTests : IAsyncLifetime
         await ExpectQuietAttemptAsync(arguments);
     }
 
+    [Theory]
+    [InlineData("/shop", "/shpo", "report")]
+    [InlineData("/shop", "/shop/eu", "--path /locks/report")]
+    [InlineData("/production/shop", "/shop", "report")]
+    [InlineData("/eu/production/shop", "/ue/production/shop", "report")]
+    [InlineData("", "/shop", "report")]
+    public async Task A_missing_chroot_is_refused_if_another_has_the_lock(string right, string mistyped, string target)
+    {
+        string arguments = $"{target} --server {_tool.Server.ConnectionString}{mistyped}";
+        await _tool.Client.CreateLock($"{right}/locks/report").AcquireAsync();
+
+        (await LockAsync(arguments)).Expect(ExitCodes.Usage, $" {right}/locks/report exists").Expect(ExitCodes.Usage, $"create -p {mistyped}'");
+
+        Assert.Null(await _tool.Client.ExistsAsync(mistyped));
+        await _tool.Client.CreateLock($"{mistyped}/locks/report").AcquireAsync();
+        await ExpectQuietAttemptAsync(arguments);
+    }
+
     private async Task ExpectQuietAttemptAsync(string arguments) =>
         Assert.DoesNotContain("warning", (await LockAsync(arguments)).Expect(ExitCodes.Timeout).Error, StringComparison.Ordinal);
 

@@ -72,6 +72,10 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     [Theory]
     [InlineData(127, "'no-such-program' was not found", "job", "--", "no-such-program")]
     [InlineData(127, "sh -c", "job", "--", "echo hello")]
+    [InlineData(126, "is a folder", "job", "--", "../")]
+    [InlineData(ExitCodes.Usage, "not UTF-8", "job", "--", "touch", "caf\ufffd")]
+    [InlineData(ExitCodes.Usage, "not UTF-8", "job", "--", "./caf\ufffd")]
+    [InlineData(ExitCodes.Usage, "not UTF-8", "caf\ufffd", "--", "no-such-program")]
     [InlineData(ExitCodes.Usage, "then '--'", "job")]
     [InlineData(ExitCodes.Usage, "then '--'", "job", "echo", "hello")]
     [InlineData(ExitCodes.Usage, "then '--'", "--", "echo", "hello")]
@@ -81,6 +85,15 @@ public sealed class RecipeCommandTests : IAsyncLifetime
         (await _tool.RunAsync(["lock", .. arguments])).Expect(exitCode, message);
 
         Assert.Null(await _tool.Client.ExistsAsync("/locks"));
+    }
+
+    [Fact]
+    public async Task A_file_name_that_is_not_UTF8_is_refused()
+    {
+        await File.WriteAllTextAsync(_tool.Directory.Combine("café"), "value");
+
+        (await _tool.RunAsync("create", "/a", "--file", "caf\ufffd")).Expect(ExitCodes.Usage, "not UTF-8");
+        (await _tool.RunAsync("create", "/a", "--file", "café")).Expect(ExitCodes.Success);
     }
 
     [Fact]

@@ -115,10 +115,10 @@ internal static class InputFile
     }
 
     /// <summary>Refuses an argument that was not UTF-8. The runtime has already replaced its invalid bytes with U+FFFD.</summary>
-    public static void RequireReadableArgument(string? text)
+    public static void RequireReadableArgument(string? text, string alternative = "pass the value with --file")
     {
         if (text?.Contains('\ufffd') == true)
-            throw CliException.Usage("An argument is not UTF-8: it contains U+FFFD. Switch the terminal to UTF-8, or pass the value with --file.");
+            throw CliException.Usage($"An argument is not UTF-8: it contains U+FFFD. Switch the terminal to UTF-8, or {alternative}.");
     }
 
     /// <summary>Parses JSON that may have comments and trailing commas. An error names the line, and never quotes the content.</summary>

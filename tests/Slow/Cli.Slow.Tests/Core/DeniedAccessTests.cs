@@ -44,6 +44,20 @@ public sealed class DeniedAccessTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_command_is_missing_only_if_its_folder_can_be_searched_or_is_on_the_PATH()
+    {
+        string folder = Directory.CreateDirectory(_tool.Directory.Combine("closed")).FullName;
+        string[] arguments = ["lock", "a", "--server", $"127.0.0.1:{LoopbackPort.Free()}", "--"];
+        Expect(await RunAsync([.. arguments, "closed/job"], []), 127, "was not found");
+
+        Restrict(folder, UnixFileMode.None);
+
+        Expect(await RunAsync([.. arguments, "closed/job"], []), 126, "Permission denied");
+        Dictionary<string, string?> variables = new() { ["PATH"] = $"{folder}:{Environment.GetEnvironmentVariable("PATH")}" };
+        Expect(await RunAsync([.. arguments, "no-such-job"], variables), 127, "was not found on the PATH");
+    }
+
+    [Fact]
     public async Task The_images_server_does_not_start_without_a_configuration_that_it_may_not_read()
     {
         string folder = Directory.CreateDirectory(_tool.Directory.Combine("conf")).FullName;
