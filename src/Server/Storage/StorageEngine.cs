@@ -18,6 +18,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     private readonly SnapshotStore _snapshots;
     private readonly TransactionLog _log;
     private readonly LogPins _pins;
+    private NewestLogFile? _newestLog;
     private long _trusted;
 
     /// <summary>The last zxid in the closed log files. Only the log that is being written can contain later transactions.</summary>
@@ -106,6 +107,13 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         }
     }
 
+    /// <summary>Keeps the <see cref="NewestLogFile"/> current from now on. A member needs none, because it has a commit record.</summary>
+    public void RecordNewestLog()
+    {
+        _newestLog = new(_disk, _options);
+        _newestLog.Reset(Reader.Files() is [.., var newest] ? newest.First : null);
+    }
+
     /// <summary>Writes a batch of transactions and makes them durable. A new directory needs a completed snapshot first.</summary>
     /// <exception cref="DiskException">Fatal: the log accepts no further writes.</exception>
     public void AppendAndFlush(LogBatch batch)
@@ -123,6 +131,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         _log.Flush();
         if (beginsFile || _directory.HasTwoDirectories)
             RequireDirectories();
+        if (beginsFile && batch.Entries is [var first, ..])
+            _newestLog?.Advance(first.Zxid);
     }
 
     /// <summary>Checks that the directories were not deleted, moved or replaced. Call it before changing files by name.</summary>
@@ -231,6 +241,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     private void Delete(List<string> paths, GradualRelease release)
     {
         RequireDirectories();
+        _newestLog?.BeforeDeleting(paths);
         foreach (string path in paths)
             release.Delete(_disk, path);
         foreach (string directory in paths.Select(static path => Path.GetDirectoryName(path)!).Distinct(StringComparer.Ordinal))

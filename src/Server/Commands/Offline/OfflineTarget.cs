@@ -72,6 +72,7 @@ internal sealed class OfflineTarget
         disk.Delete(Path.Combine(_options.DataDirectory, Salvage.PermissionName));
         if (!new CommitRecordFile(disk, _options).IsOfMember)
         {
+            ExpectedData.RequireNewestLog(disk, _options);
             using StorageEngine engine = StorageEngine.Open(disk, _options);
             return (engine.Recovery, ReplicaRecovery.Rebuild(engine.Recovery), null);
         }

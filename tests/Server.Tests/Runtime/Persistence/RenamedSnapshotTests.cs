@@ -72,6 +72,8 @@ public sealed class RenamedSnapshotTests : IDisposable
             return;
         }
 
+        // ZooKeeper does not record its newest log.
+        File.Delete(Path.Combine(versions, "newestLog"));
         foreach (string log in Directory.GetFiles(versions, "log*"))
             File.Delete(log);
         DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(
