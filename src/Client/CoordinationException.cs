@@ -7,11 +7,11 @@ namespace Coordination.Client;
 /// handle has a derived type.
 /// </summary>
 /// <param name="code">The protocol error code.</param>
-/// <param name="message">The message that describes the error. Line breaks and control characters in it are escaped.</param>
+/// <param name="message">The message that describes the error. Control characters in it are escaped, and a very long path is cut.</param>
 /// <param name="path">The path of the znode that the operation addressed, if any.</param>
 /// <param name="innerException">The exception that caused this one, if any.</param>
 public class CoordinationException(ErrorCode code, string message, ZnodePath? path = null, Exception? innerException = null)
-    : Exception(OneLine(message), innerException)
+    : Exception(OneLine(path is { Value: var full } ? message.Replace(full, Shorten(full), StringComparison.Ordinal) : message), innerException)
 {
     /// <summary>Gets the protocol error code. The client sets the code itself for errors that no server reported.</summary>
     public ErrorCode Code { get; } = code;

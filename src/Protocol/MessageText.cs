@@ -39,6 +39,10 @@ internal static class MessageText
         return true;
     }
 
+    /// <summary>Cuts text for a message, without splitting a surrogate pair.</summary>
+    public static string Shorten(string text, int length = 300) =>
+        text.Length <= length ? text : $"{text.AsSpan(0, char.IsLowSurrogate(text[length]) ? length - 1 : length)}...";
+
     // The ranges hold the line and paragraph separators and the characters that reorder the text after them. Other format characters, such
     // as joiners and direction marks, are part of ordinary words and emoji.
     private static bool IsUnsafe(char c) =>

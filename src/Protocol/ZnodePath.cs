@@ -23,7 +23,7 @@ public readonly record struct ZnodePath : ISpanParsable<ZnodePath>, IComparable<
     public ZnodePath(string path)
     {
         if (Violation(path) is { } reason)
-            throw new ArgumentException(OneLine($"'{path}' is not a valid znode path: {reason}."), nameof(path));
+            throw new ArgumentException(OneLine($"'{Shorten(path)}' is not a valid znode path: {reason}."), nameof(path));
 
         _value = path;
     }

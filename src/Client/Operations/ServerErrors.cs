@@ -54,13 +54,22 @@ internal static class ServerErrors
     /// <param name="createsParents">Whether the client has already tried to create the parent.</param>
     public static CoordinationException OfCreate(ErrorCode error, CreateOptions options, ZnodePath path, bool createsParents)
     {
+        if (error == ErrorCode.BadArguments && options.Kind is CreateKind.Ephemeral or CreateKind.EphemeralSequential)
+        {
+            return new(
+                error,
+                Invariant($"The server rejected the ephemeral znode {path}: {error} ({(int)error}). The paths of one session's ephemeral znodes, ")
+                + "such as its locks, must fit into coordination.maxEphemeralBytesPerSession (1 MiB by default). Hold fewer at once, or raise that limit.",
+                path);
+        }
+
         if (error != ErrorCode.NoNode || path.IsRoot)
             return Of(error, Operation.OfCreate(options), path);
 
         string cause = createsParents
             ? "was deleted each time the client created it. Retry the operation."
             : "does not exist. Create the parent first, or set CreateOptions.CreateParents.";
-        return new ZnodeNotFoundException(path, $"Cannot create {path} because its parent {path.Parent} {cause}");
+        return new ZnodeNotFoundException(path, $"Cannot create {path} because its parent {Shorten(path.Parent.Value)} {cause}");
     }
 
     /// <summary>Whether a failure is transient, such as a lost connection, a lost session or throttling.</summary>

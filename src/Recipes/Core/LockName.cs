@@ -44,10 +44,6 @@ internal static class LockName
         ? throw new ArgumentException(OneLine(violation), nameof(path))
         : path;
 
-    /// <summary>Cuts text for a message, without splitting a surrogate pair.</summary>
-    public static string Shorten(string text, int length) =>
-        text.Length <= length ? text : $"{text.AsSpan(0, char.IsLowSurrogate(text[length]) ? length - 1 : length)}...";
-
     /// <summary>Reverses <see cref="ToPath"/>.</summary>
     public static string FromPath(ZnodePath basePath, ZnodePath path) => string.Join(
         '/', path.Value[basePath.Value.Length..].TrimStart('/').Split('/').Select(static level => level == "%" ? "" : Uri.UnescapeDataString(level)));
@@ -69,7 +65,8 @@ internal static class LockName
         int bytes = Encoding.UTF8.GetByteCount(text);
         int maxBytes = Math.Min(MaxBytes, MaxBytesOfAllLevels / Math.Max(1, levels - spareLevels)) + spareBytes;
         return bytes > maxBytes
-            ? Invariant($"The {kind} '{Shorten(text, 60)}' has {bytes} bytes, and the limit is {maxBytes}. Use a hash in place of long text.")
+            ? Invariant($"The {kind} '{Shorten(text, 60)}' has {bytes} bytes in {levels} level(s), and the limit is {maxBytes}. ")
+                + "Use fewer levels, or a hash in place of long text."
             : null;
     }
 

@@ -37,8 +37,8 @@ internal sealed class NameMapper(ILogger logger)
     /// <summary>Returns why the name of a lock, a semaphore or an election is refused, or null if it is not.</summary>
     /// <param name="takesPath">The method or option that takes a complete path.</param>
     public static string? LeadingSlashViolation(ZnodePath basePath, string name, string takesPath) => name is ['/', ..]
-        ? $"The name '{LockName.Shorten(name, MaxQuotedLength)}' starts with '/', but names are relative to {basePath}. Remove the slash. "
-            + $"Versions before 0.11.0 used the path {LockName.Shorten(LockName.ToPath(basePath, name).Value, MaxQuotedLength)} for this name. "
+        ? $"The name '{Shorten(name, MaxQuotedLength)}' starts with '/', but names are relative to {basePath}. Remove the slash. "
+            + $"Versions before 0.11.0 used the path {Shorten(LockName.ToPath(basePath, name).Value, MaxQuotedLength)} for this name. "
             + $"While any of them still runs, pass that path to {takesPath} instead, or the two will not exclude each other."
         : null;
 

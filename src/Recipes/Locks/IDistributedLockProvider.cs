@@ -7,8 +7,9 @@ namespace Coordination.Recipes;
 /// Locks are created under the provider's base path, and <c>/</c> in a name separates path segments. A segment that is not a valid znode
 /// name, such as <c>..</c> or text with control characters, is percent-encoded, so untrusted input cannot escape the base path. The methods
 /// that end in <c>At</c> ignore the base path and take a full znode path, such as one shared with Java clients. A name that starts
-/// with <c>/</c>, or has more than 1,000 segments or 1,000,000 bytes, causes an <see cref="ArgumentException"/>. A lock counts as a writer of
-/// the reader-writer lock with the same name. A semaphore with that name is independent of both.
+/// with <c>/</c>, or has more than 1,000 segments or 1,000,000 bytes, causes an <see cref="ArgumentException"/>. So does one whose bytes
+/// times its segments exceed 64,000,000. A lock counts as a writer of the reader-writer lock with the same name. A semaphore with that name
+/// is independent of both.
 /// </remarks>
 public interface IDistributedLockProvider
 {

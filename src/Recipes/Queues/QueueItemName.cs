@@ -27,7 +27,7 @@ internal static class QueueItemName
         (QueueKind.Delay, (null, { } due, null)) => $"{Prefix}{Fence}{due.ToUnixTimeMilliseconds():X8}{Fence}",
         (QueueKind.Identified, (null, null, { } id)) => $"{Prefix}{Fence}{id.Replace('/', '_').Replace(Fence, '_')}{Fence}",
         _ => throw new ArgumentException(
-            OneLine($"{place} is not valid for a queue of kind {kind}. Set only Priority for a Priority queue, "
+            OneLine($"{Shorten(place.ToString())} is not valid for a queue of kind {kind}. Set only Priority for a Priority queue, "
                 + "only DueAt for a Delay queue, only Id for an Identified queue, and nothing for other kinds."),
             nameof(place)),
     };
