@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Protocol;
 using Coordination.Recipes;
 using Coordination.Testing;
 
@@ -68,8 +69,37 @@ public sealed class KazooLockTests
         await peer.WriteInputAsync("\n");
     }
 
-    private static RunningProcess Kazoo(PeerServer server, string kind) => RunningProcess.Start(
+    [Theory]
+    [InlineData(false, PeerServerKind.Embedded)]
+    [InlineData(true, PeerServerKind.Embedded)]
+    [InlineData(false, PeerServerKind.Apache)]
+    [InlineData(true, PeerServerKind.Apache)]
+    public async Task A_new_kazoo_lock_survives_the_cleanup_of_idle_parents_only_on_a_persistent_znode(bool isPersistent, PeerServerKind serverKind)
+    {
+        Peers.Require(Peer.Kazoo);
+        await using PeerServer server = await PeerServer.StartAsync(serverKind);
+        await using var proxy = FaultProxy.Start(server.ConnectionString);
+        if (isPersistent)
+            await server.Client.CreateAsync(Path, default, new() { CreateParents = true });
+        await using IDistributedLockHandle held = await server.Client.CreateLock(Path, new() { Naming = ContenderNaming.Kazoo }).AcquireAsync();
+        Task race = proxy.BeforeRequestAsync(OpCode.Create, Path + "/", async () =>
+        {
+            await held.DisposeAsync();
+            await (await server.Client.CreateLock("/locks/later").AcquireAsync()).DisposeAsync();
+            await server.Client.WaitUntilDeletedAsync(isPersistent ? "/locks/later" : Path).AsTask().WaitAsync(Hang.Limit);
+        });
+
+        await using RunningProcess peer = Kazoo(server, "lock", proxy.ConnectionString);
+        peer.CloseInput();
+        await race;
+        await peer.WaitForExitAsync().WaitAsync(Hang.Limit);
+
+        Assert.Equal(isPersistent, peer.Output.Contains("at-once true", StringComparison.Ordinal));
+        Assert.Equal(!isPersistent, peer.Error.Contains("NoNodeError", StringComparison.Ordinal));
+    }
+
+    private static RunningProcess Kazoo(PeerServer server, string kind, string? address = null) => RunningProcess.Start(
         Peers.Python,
-        [System.IO.Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_lock.py"), server.ConnectionString, Path, kind],
+        [System.IO.Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_lock.py"), address ?? server.ConnectionString, Path, kind],
         server.PeerOptions);
 }
