@@ -41,7 +41,8 @@ public sealed record CreateOptions
 
     /// <summary>
     /// Gets a value indicating whether missing parents are created. The parents of a persistent znode without a TTL are persistent, as with
-    /// <see cref="PersistentParents"/>, unless <see cref="TemporaryParentsUnder"/> is set. The parents of any other znode are containers.
+    /// <see cref="PersistentParents"/>, unless <see cref="TemporaryParentsUnder"/> is set. The parents of any other znode are containers,
+    /// in which this client refuses to store a value.
     /// The chroot in the connection string is created regardless of this option, as a persistent znode.
     /// </summary>
     public bool CreateParents { get; init; }
@@ -69,12 +70,11 @@ public sealed record CreateOptions
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether this client refuses to store a value in the parents that it created under
-    /// <see cref="TemporaryParentsUnder"/>, because the server would delete the value with them. Such a write throws
-    /// <see cref="InvalidOperationException"/>.
+    /// Gets a value indicating whether this client refuses to store a value in the parents that it creates as containers, because the server
+    /// would delete the value with them. Such a write throws <see cref="InvalidOperationException"/>. The default is <see langword="true"/>.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public bool RefuseValuesInParents { get; init; }
+    public bool RefuseValuesInParents { get; init; } = true;
 
     /// <summary>
     /// Gets a value indicating whether the client finds the created znode again if the response is lost. To identify the znode, the client

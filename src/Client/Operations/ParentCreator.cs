@@ -61,21 +61,34 @@ internal sealed class ParentCreator(ZnodeOperations operations)
 
         while (true)
         {
+            bool persistent = options.HasPersistentParents || operations.Parents.ContainersUnknown;
             try
             {
-                bool persistent = options.HasPersistentParents || operations.Parents.ContainersUnknown;
                 CreateOptions kind = persistent ? Persistent : Container;
                 Reply<Create2Response> reply = await operations.SendCreate(path, [], kind, isRetry: false, cancellationToken, Expected).Response;
-                if (reply.Error == ErrorCode.Ok && !persistent && options.TemporaryParentsUnder is { } kept)
-                    operations.Parents.ParentAnswered(path, reply.Error, reply.Body.Stat.Czxid, kept, operations.Loop.Time.Milliseconds);
+                if (reply.Error == ErrorCode.Ok && !persistent)
+                    Track(new(path, reply.Body.Stat.Czxid), options);
                 if (reply.Error != ErrorCode.Unimplemented || persistent)
                     return reply.Error;
                 operations.Parents.ContainersUnknown = true;
             }
-            catch (OutcomeUnknownException)
+            catch (Exception e) when (e is OutcomeUnknownException or OperationCanceledException)
             {
-                // Repeating the create is safe, because an existing parent counts as success.
+                if (!persistent)
+                    operations.Parents.ParentUnanswered(path);
+
+                // After a lost response, repeating the create is safe, because an existing parent counts as success.
+                if (e is OperationCanceledException)
+                    throw;
             }
         }
+    }
+
+    private void Track(OwnedParent container, CreateOptions options)
+    {
+        if (options.TemporaryParentsUnder is { } kept)
+            operations.Parents.ParentAnswered(container.Path, ErrorCode.Ok, container.Czxid, kept, operations.Loop.Time.Milliseconds);
+        else if (options.RefuseValuesInParents)
+            operations.Parents.RefuseValues(container);
     }
 }

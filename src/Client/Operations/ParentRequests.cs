@@ -24,8 +24,10 @@ internal sealed class CreateParentRequest(
 
     public override void Fail(RequestFailure failure, string detail)
     {
-        // Without a response, the client cannot know whether it created the container, so it must not delete it.
+        // The descendant's create fails too, and reports the failure.
     }
+
+    public override void Interrupted() => parents.ParentUnanswered(path);
 }
 
 /// <summary>Reads a stat. It has no task: responses arrive in order, so await a later request and then read the result.</summary>

@@ -116,15 +116,43 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
         await SendAsync(Requests.Exists("/", ZnodePath.Root), cancellationToken);
 
         List<OwnedParent> empty = new(batch.Count);
+        List<OwnedParent> neverUsed = [];
         for (int i = 0; i < reads.Length; i++)
         {
-            if (reads[i].Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.NoAuth && Parents.ShouldDelete(batch[i], reads[i].Stat, now))
+            if (batch[i].Czxid == 0 && reads[i].Stat is { Cversion: 0 })
+                neverUsed.Add(batch[i]);
+            else if (reads[i].Error is ErrorCode.Ok or ErrorCode.NoNode or ErrorCode.NoAuth && Parents.ShouldDelete(batch[i], reads[i].Stat, now))
                 empty.Add(batch[i]);
         }
 
-        if (empty.Count == 0 || !IsConnected)
-            return;
+        if (empty.Count > 0 && IsConnected)
+            await DeleteAsync(empty, cancellationToken);
+        await Task.WhenAll(neverUsed.Select(parent => LeaveToServerAsync(parent, cancellationToken)));
+    }
 
+    /// <summary>
+    /// Handles a parent whose create got no response. It may be another client's persistent znode, so it must not be deleted. A child that
+    /// is created and deleted in one transaction makes the server's scan delete it, but only if it is a container.
+    /// </summary>
+    private async Task LeaveToServerAsync(OwnedParent parent, CancellationToken cancellationToken)
+    {
+        ZnodePath child = parent.Path / "sweep";
+        string path = operations.Paths.ToServer(child);
+        MultiOperation create = new(OpCode.Create, path, [], operations.Access.For(child, wanted: null), CreateMode.Ephemeral);
+        try
+        {
+            await SendAsync(new TransactionCall(new([create, new(OpCode.Delete, path, Version: 0)])), cancellationToken);
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.BadArguments)
+        {
+            // The path is too long for the transaction, so another sweep would fail too.
+        }
+
+        Parents.Forget(parent);
+    }
+
+    private async Task DeleteAsync(List<OwnedParent> empty, CancellationToken cancellationToken)
+    {
         using var timer = new CancellationTokenSource(DeleteTimeout, Time.Timeouts);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         MultiOperation[] deletes = [.. empty.Select(parent => new MultiOperation(OpCode.Delete, operations.Paths.ToServer(parent.Path), Version: 0))];

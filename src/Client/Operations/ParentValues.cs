@@ -4,13 +4,14 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Implements <see cref="CreateOptions.RefuseValuesInParents"/>. A stat does not show that a znode is a container, so only its creator
-/// can refuse a write. A write to any other znode is not delayed.
+/// can refuse a write. A write to any other znode is not delayed. Repeating the current value is allowed, because recipes raise a version
+/// that way.
 /// </summary>
 internal static class ParentValues
 {
     public static ValueTask CheckAsync(ZnodeOperations operations, ZnodePath path, byte[]? data, CancellationToken cancellationToken) =>
         operations.Parents.RefusesValues && data is { Length: > 0 } && operations.Parents.FindRefusing(path) is { } parent
-            ? RefuseAsync(operations, parent, cancellationToken)
+            ? RefuseAsync(operations, parent, data, cancellationToken)
             : default;
 
     public static async ValueTask CheckAsync(ZnodeOperations operations, MultiRequest request, CancellationToken cancellationToken)
@@ -29,30 +30,34 @@ internal static class ParentValues
         }
     }
 
-    private static async ValueTask RefuseAsync(ZnodeOperations operations, OwnedParent parent, CancellationToken cancellationToken)
+    private static async ValueTask RefuseAsync(ZnodeOperations operations, OwnedParent parent, byte[] data, CancellationToken cancellationToken)
     {
-        if (await IsTemporaryAsync(operations, parent, cancellationToken))
+        if (await ReadTemporaryAsync(operations, parent, cancellationToken) is not { } container)
+        {
+            operations.Parents.Forget(parent);
+        }
+        else if (!container.Data.Span.SequenceEqual(data))
         {
             throw new InvalidOperationException(OneLine(
-                $"Cannot store a value in {parent.Path}, because that znode was created as the temporary parent of a lock, and the servers "
-                + $"delete it after the release. Create {parent.Path} before you acquire the lock, or give the lock another path."));
+                $"Cannot store a value in {parent.Path}, because this client created that znode as a temporary parent, which the servers delete "
+                + $"after its last child. Create {parent.Path} before you acquire a lock or create a znode there, set "
+                + "CreateOptions.PersistentParents, or use another path."));
         }
-
-        operations.Parents.Forget(parent);
     }
 
-    /// <summary>Whether the znode is still this client's container. A persistent child does not save a value, because it can be deleted.</summary>
-    private static async Task<bool> IsTemporaryAsync(ZnodeOperations operations, OwnedParent parent, CancellationToken cancellationToken)
+    /// <summary>Returns the znode if it is still this client's container. A persistent child does not save a value, because it can be deleted.</summary>
+    private static async Task<Znode?> ReadTemporaryAsync(ZnodeOperations operations, OwnedParent parent, CancellationToken cancellationToken)
     {
         try
         {
             await operations.SyncAsync(parent.Path, cancellationToken);
-            return (await operations.ExistsAsync(parent.Path, cancellationToken))?.Czxid == parent.Czxid;
+            Znode? znode = await operations.TryGetAsync(parent.Path, cancellationToken);
+            return znode?.Stat.Czxid == parent.Czxid ? znode : null;
         }
         catch (AccessDeniedException)
         {
             // Nothing shows that the value would be lost, so the server decides.
-            return false;
+            return null;
         }
     }
 }

@@ -2,8 +2,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>A container that this client created and may delete.</summary>
-/// <param name="Czxid">The zxid of its create, which distinguishes it from a later znode at the same path.</param>
+/// <summary>A container that this client created.</summary>
+/// <param name="Czxid">The zxid of its create, which distinguishes it from a later znode at the same path. Zero if the create got no response.</param>
 internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
 /// <summary>A successful <see cref="QueueEntry"/>, which has created the nearest <paramref name="Created"/> of its parents.</summary>
@@ -33,6 +33,8 @@ internal sealed class TemporaryParents
     private readonly Lock _gate = new();
     private readonly Queue<EnteredQueue> _recentEntries = new();
     private readonly Dictionary<ZnodePath, Parent> _parents = [];
+    private readonly RecentContainers _leftToServer = new();
+    private readonly HashSet<ZnodePath> _unanswered = [];
     private volatile bool _containersUnknown;
     private volatile bool _refusesValues;
     private long _childCreatedAt = long.MinValue;
@@ -44,7 +46,7 @@ internal sealed class TemporaryParents
     /// <summary>Whether a server has rejected containers as unimplemented.</summary>
     public bool ContainersUnknown { get => _containersUnknown; set => _containersUnknown = value; }
 
-    /// <summary>Whether any parent has ever been marked by <see cref="RefuseValues"/>. Otherwise, a write needs no lookup.</summary>
+    /// <summary>Whether any parent has ever been marked for <see cref="ParentValues"/>. Otherwise, a write needs no lookup.</summary>
     public bool RefusesValues => _refusesValues;
 
     /// <summary>When a server last confirmed the create of a child.</summary>
@@ -74,7 +76,10 @@ internal sealed class TemporaryParents
             {
                 Use(path.Parent, now)?.Creates += 1;
                 _parents.Remove(path);
-                Use(path, now)?.Czxid = path != kept && path.IsAtOrBelow(kept) ? czxid : 0;
+                if (path != kept && path.IsAtOrBelow(kept))
+                    Use(path, now)?.Czxid = czxid;
+                else
+                    Use(path, now)?.KeptCzxid = czxid;
             }
             else if (error == ErrorCode.NodeExists)
             {
@@ -84,6 +89,16 @@ internal sealed class TemporaryParents
             {
                 Use(path, now)?.IsDenied = true;
             }
+        }
+    }
+
+    /// <summary>Records that a container may have been created, and may never get a child. It is due until it is forgotten.</summary>
+    public void ParentUnanswered(ZnodePath path)
+    {
+        lock (_gate)
+        {
+            _unanswered.Add(path);
+            EnsureSwept();
         }
     }
 
@@ -120,16 +135,28 @@ internal sealed class TemporaryParents
     {
         lock (_gate)
         {
-            for (; _parents.TryGetValue(parent, out Parent? known) && known is { Czxid: not 0, RefusesValues: false }; parent = parent.Parent)
+            for (; _parents.TryGetValue(parent, out Parent? known) && known is { IsOwn: true, RefusesValues: false }; parent = parent.Parent)
+            {
                 known.RefusesValues = _refusesValues = true;
+                if (known.KeptCzxid != 0)
+                    _leftToServer.Add(new(parent, known.KeptCzxid));
+            }
         }
+    }
+
+    /// <summary>Marks a container that only the server deletes for <see cref="ParentValues"/>.</summary>
+    public void RefuseValues(OwnedParent container)
+    {
+        lock (_gate)
+            _leftToServer.Add(container);
+        _refusesValues = true;
     }
 
     /// <summary>Returns the marked parent at a path, or null.</summary>
     public OwnedParent? FindRefusing(ZnodePath path)
     {
         lock (_gate)
-            return _parents.TryGetValue(path, out Parent? known) && known.RefusesValues ? new(path, known.Czxid) : null;
+            return _parents.GetValueOrDefault(path) is { RefusesValues: true, Czxid: not 0 } known ? new(path, known.Czxid) : _leftToServer.Find(path);
     }
 
     /// <summary>
@@ -142,6 +169,7 @@ internal sealed class TemporaryParents
         List<OwnedParent> due = [];
         lock (_gate)
         {
+            due.AddRange(_unanswered.Select(static path => new OwnedParent(path, Czxid: 0)));
             while (isClosing && _recentEntries.TryDequeue(out EnteredQueue entry))
                 Track(entry, now);
             foreach ((ZnodePath path, Parent parent) in _parents)
@@ -194,6 +222,9 @@ internal sealed class TemporaryParents
     {
         lock (_gate)
         {
+            _leftToServer.Remove(owned);
+            if (owned.Czxid == 0)
+                _unanswered.Remove(owned.Path);
             if (_parents.TryGetValue(owned.Path, out Parent? parent) && parent.Czxid == owned.Czxid)
                 _parents.Remove(owned.Path);
             if (_parents.TryGetValue(owned.Path.Parent, out Parent? above))
@@ -206,7 +237,7 @@ internal sealed class TemporaryParents
     {
         lock (_gate)
         {
-            if (_parents.Count > 0)
+            if (_parents.Count + _unanswered.Count > 0)
                 return false;
 
             _parents.TrimExcess();
@@ -233,16 +264,26 @@ internal sealed class TemporaryParents
         if (!_parents.TryGetValue(path, out Parent? parent))
             _parents.Add(path, parent = new());
         (parent.UsedAt, parent.CheckAt) = (now, 0);
+        EnsureSwept();
+        return parent;
+    }
+
+    private void EnsureSwept()
+    {
         if (!_isSwept)
             StartSweeps?.Invoke();
         _isSwept = true;
-        return parent;
     }
 
     private sealed class Parent
     {
         /// <summary>The zxid that created the parent, or zero if this client must not delete the parent.</summary>
         public long Czxid { get; set; }
+
+        /// <summary>The zxid with which this client created a parent that it must not delete, or zero.</summary>
+        public long KeptCzxid { get; set; }
+
+        public bool IsOwn => Czxid != 0 || KeptCzxid != 0;
 
         /// <summary>The number of children that this client has created.</summary>
         public int Creates { get; set; }

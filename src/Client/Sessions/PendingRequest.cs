@@ -71,6 +71,11 @@ internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRul
     {
     }
 
+    /// <summary>Called under the I/O lock if the connection ends before the response arrives, even if the request is abandoned.</summary>
+    public virtual void Interrupted()
+    {
+    }
+
     public abstract void WriteBody(ref JuteWriter writer);
 
     /// <summary>Processes the response.</summary>

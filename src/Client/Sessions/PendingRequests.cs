@@ -76,6 +76,8 @@ internal sealed class PendingRequests
         _inFlight.Clear();
         _pings.Clear();
         LastPingZxid = 0;
+        foreach (PendingRequest request in requests)
+            request.Interrupted();
         return requests;
     }
 }

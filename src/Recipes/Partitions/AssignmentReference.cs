@@ -10,7 +10,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath assignment, string member, string identity)
 {
-    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
+    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true, RefuseValuesInParents = false };
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
     private ZnodePath? _path;

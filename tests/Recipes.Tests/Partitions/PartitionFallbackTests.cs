@@ -125,7 +125,7 @@ public sealed class PartitionFallbackTests
         await group.UntilCountsAsync(1);
         await client.DeleteRecursiveAsync(PartitionInstances.Assignment, includeEphemeral: true);
 
-        await client.CreateOrSetAsync(PartitionInstances.Members, "a note");
+        await (await fixture.ConnectAsync()).CreateOrSetAsync(PartitionInstances.Members, "a note");
 
         await RecipeFixture.UntilAsync(async () => await client.ExistsAsync(PartitionInstances.Assignment) is { DataLength: > 0 }, "it is stored");
         Assert.Equal("a note", (await client.TryGetAsync(PartitionInstances.Members))!.ReadText());

@@ -84,6 +84,74 @@ public sealed class ParentLifetimeTests : IAsyncLifetime
         await UntilDeletedAsync("/short");
     }
 
+    [Theory]
+    [InlineData("ephemeral")]
+    [InlineData("protected")]
+    [InlineData("container")]
+    [InlineData("ttl")]
+    [InlineData("temporary")]
+    [InlineData("entry")]
+    public async Task A_value_is_refused_in_each_container_that_the_client_created_as_a_parent(string child)
+    {
+        await _client.CreateAsync("/tenants");
+        await _client.CreateAsync("/tenants/acme/users/ann", default, child switch
+        {
+            "ephemeral" => new() { CreateParents = true, Kind = CreateKind.Ephemeral },
+            "protected" => new() { CreateParents = true, Kind = CreateKind.EphemeralSequential, SurviveLostReply = true },
+            "container" => new() { CreateParents = true, Kind = CreateKind.Container },
+            "ttl" => new() { CreateParents = true, TimeToLive = TimeSpan.FromDays(1) },
+            "temporary" => new() { TemporaryParentsUnder = "/tenants/acme" },
+            _ => new() { TemporaryParentsUnder = "/tenants/acme", Kind = CreateKind.EphemeralSequential },
+        });
+
+        foreach (string parent in (string[])["/tenants/acme", "/tenants/acme/users"])
+        {
+            var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => _client.CreateOrSetAsync(parent, "gold").AsTask());
+            Assert.Contains("PersistentParents", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal(0, (await _client.ExistsAsync(parent))!.Value.Version);
+        }
+
+        Assert.Equal(1, (await _client.SetAsync("/tenants", "gold")).Version);
+    }
+
+    [Fact]
+    public async Task A_persistent_parent_of_an_ephemeral_znode_takes_a_value_even_where_a_container_was()
+    {
+        CreateOptions ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
+        await _client.DeleteAsync((await _client.CreateAsync("/acme/ann", default, ephemeral)).Path);
+        await UntilDeletedAsync("/acme");
+
+        await _client.CreateAsync("/acme/ann", default, ephemeral with { PersistentParents = true });
+        await _client.SetAsync("/acme", "gold");
+        await _client.DeleteAsync("/acme/ann");
+        await ScanAsync();
+
+        Assert.Equal("gold", (await _client.TryGetAsync("/acme"))?.ReadText());
+    }
+
+    [Fact]
+    public async Task The_parent_of_a_kept_node_takes_only_the_value_that_it_already_has()
+    {
+        await using CoordinationClient other = FrozenTime.CreateClient(_server.ConnectionString);
+        await using IPersistentNode child = _client.KeepNode("/hosts/a", default);
+        await child.WaitUntilPresentAsync();
+        await other.SetAsync("/hosts", "old");
+
+        Assert.Equal(2, (await _client.SetAsync("/hosts", "old")).Version);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _client.SetAsync("/hosts", "new").AsTask());
+    }
+
+    [Fact]
+    public void The_client_remembers_only_its_latest_containers()
+    {
+        RecentContainers containers = new();
+        OwnedParent[] created = [.. Enumerable.Range(1, 50_000).Select(static number => new OwnedParent($"/orders/{number}", number))];
+        Array.ForEach(created, containers.Add);
+
+        Assert.Null(containers.Find(created[0].Path));
+        Assert.All(created[^20_000..], parent => Assert.Equal(parent, containers.Find(parent.Path)));
+    }
+
     /// <summary>Deleting two nested containers takes two scans, so at least one scan has seen every other container.</summary>
     private async Task ScanAsync()
     {
