@@ -168,7 +168,8 @@ public sealed class FailingWorkTests
     }
 
     private static async Task<Znode> CreateAsync(TestTool tool, string path, string text) =>
-        await tool.Client.CreateAsync(path, Encoding.UTF8.GetBytes(text), new() { Kind = CreateKind.Ephemeral, CreateParents = true });
+        await tool.Client.CreateAsync(
+            path, Encoding.UTF8.GetBytes(text), new() { Kind = CreateKind.Ephemeral, CreateParents = true, RefuseValuesInParents = false });
 
     private static CoordinationClient Connect(SecuredServer server) => TestClient.Create($"{server.Administrator.Server}/apps/orders", options =>
         options.Tls = new() { Enabled = true, AuthoritiesFile = server.Administrator.TlsCa, CertificateFile = server.PathOf("ensemble/apps/orders/orders.pem") });
