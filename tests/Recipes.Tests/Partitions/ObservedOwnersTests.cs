@@ -17,7 +17,7 @@ public sealed class ObservedOwnersTests : IAsyncLifetime
 {
     private const string Work = PartitionInstances.Path;
 
-    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
+    private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true, RefuseValuesInParents = false };
 
     private readonly BehaviorSubject<PartitionOwners?> _seen = new(null);
     private EmbeddedServer _server = null!;
