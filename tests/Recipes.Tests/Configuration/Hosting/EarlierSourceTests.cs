@@ -29,7 +29,7 @@ public sealed class EarlierSourceTests : HostFixture
         Assert.Equal(expected, Show(ConfigurationOf(host)));
         ConfigurationInstance instance = Assert.Single(await ConfigurationRollout.GetInstancesAsync(Writer, "/config"));
         Assert.Equal(hidden, instance.Warnings.SingleOrDefault()?.Message.Split("apply: ")[1].TrimEnd('.'));
-        Assert.Equal(hidden is null ? 0 : 1, Log.Problems().Count());
+        Assert.Equal(hidden is null ? 0 : 1, Log.Problems().Length);
     }
 
     [Theory]
