@@ -57,7 +57,10 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
             return Report(ExitCodes.Timeout, $"{summary} The configuration is stored. Check it later with 'config status'.");
 
         if (wait is not null && RequiresEffect && KeysWithoutEffect(status) is [_, ..] keys)
-            throw new CliException(ExitCodes.CheckFailed, $"The change is stored, but has no effect on any instance: {ZnodeOptions.Some(keys)}.");
+        {
+            throw new CliException(ExitCodes.CheckFailed, $"The change is stored, but has no effect on any instance: {ZnodeOptions.Some(keys)}. "
+                + "If you store it for a later deployment, leave out --wait.");
+        }
 
         call.Output.Note(summary);
         return ExitCodes.Success;

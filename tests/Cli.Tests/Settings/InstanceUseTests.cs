@@ -55,6 +55,16 @@ public sealed class InstanceUseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_local_key_that_a_stored_list_hides_is_not_shown_as_in_use()
+    {
+        await SucceedAsync("""set Users ["bob"] --section""");
+        using IHost host = Build("a");
+
+        foreach (string key in (string[])["Users:0:IsAdmin", "Users:1:Name"])
+            Assert.Contains("The stored configuration leaves it out", (await RunAsync($"get {key} --instances")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_older_or_truncated_report_is_unknown_and_fails_no_wait()
     {
         await SucceedAsync("set Shop:Timeout 1");

@@ -148,7 +148,9 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
         if (FallbackFile is not null)
             RequireOwnFallbackFile(builder);
 
-        return new CoordinationConfigurationProvider(this, Hosted is null ? StartPolicy.WithoutHost(this, builder) : null, builder as IConfigurationRoot);
+        var provider = new CoordinationConfigurationProvider(this, Hosted is null ? StartPolicy.WithoutHost(this, builder) : null, builder as IConfigurationRoot);
+        provider.Earlier.IsBeingAdded = Hosted is null && builder is IConfigurationRoot && builder.Sources.LastOrDefault() == this;
+        return provider;
     }
 
     internal SourceSettings ToSettings()

@@ -15,7 +15,9 @@ internal sealed class OptionsSubscription<TOptions>(IObserver<TOptions> observer
     private readonly Lock _gate = new();
     private readonly CompositeDisposable _parts = [];
     private OptionsGuard? _guard;
+    private IDisposable? _registration;
     private bool _hasStarted;
+    private bool _isDelivering;
 
     private ILogger Log => new ShieldedLogger(logger ?? _guard?.Logger ?? NullLogger.Instance);
 
@@ -41,8 +43,21 @@ internal sealed class OptionsSubscription<TOptions>(IObserver<TOptions> observer
         _hasStarted = true;
         _parts.Add(values.Subscribe(value =>
         {
-            input.OnNext(value);
-            Report(subscribers => subscribers.SetPending(this, !ReferenceEquals(value, values.Latest)));
+            lock (_gate)
+                _isDelivering = true;
+            try
+            {
+                input.OnNext(value);
+                Report(subscribers => subscribers.SetPending(this, !ReferenceEquals(value, values.Latest)));
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    _isDelivering = false;
+                    ReleaseIfDone();
+                }
+            }
         }));
 
         void Publish(TOptions value)
@@ -59,13 +74,23 @@ internal sealed class OptionsSubscription<TOptions>(IObserver<TOptions> observer
     public void Dispose()
     {
         lock (_gate)
+        {
             _parts.Dispose();
+            ReleaseIfDone();
+        }
+    }
+
+    /// <summary>Rx disposes a subscription before its exception arrives here, so the delivery counts as pending until it returns.</summary>
+    private void ReleaseIfDone()
+    {
+        if (_parts.IsDisposed && !_isDelivering)
+            _registration?.Dispose();
     }
 
     private void Attach(TOptions value)
     {
-        if (_guard is null && (_guard = OptionsOrigin.Of(value)?.Guard) is { } guard)
-            _parts.Add(guard.Subscribers.Add(this, guard.Host.Time));
+        if (_guard is null && !_parts.IsDisposed && (_guard = OptionsOrigin.Of(value)?.Guard) is { } guard)
+            _registration = guard.Subscribers.Add(this, guard.Host.Time);
     }
 
     private void Deliver(TOptions value)

@@ -8,13 +8,13 @@ internal sealed class PlainOptionsGuard(Type type, string name, OptionsGuards ho
 {
     public bool ValidatesOnStart { get; set; }
 
+    private OptionsOrigin Origin => field ??= new(this);
+
     public override object Resolve(IOptionsSetup setup, OptionsAttempt attempt)
     {
-        // Most reads are those of requests, with values that are known to work. A monitor's subscribers need the origin of the others.
+        // Most reads are those of requests, with values that are known to work.
         bool isRoutine = Failed.IsEmpty && Good.GetValueOrDefault(SlotOf(attempt)) is { Values.AreLatest: true } && attempt.Values.AreLatest;
-        if (attempt.Options is not { } same || !isRoutine)
-            return new OptionsOrigin(this).AttachTo(base.Resolve(setup, attempt));
-        return ChangeWorker.IsCurrentThread ? new OptionsOrigin(this).AttachTo(same) : same;
+        return Origin.AttachTo(attempt.Options is { } same && isRoutine ? same : base.Resolve(setup, attempt));
     }
 
     /// <summary>Checks options ahead of an asynchronous <c>ValidateOnStart</c>, which bypasses the guard and itself reports a failure.</summary>

@@ -12,7 +12,6 @@ internal sealed class Subscribers(Action changed)
     private readonly HashSet<object> _pending = [];
     private readonly HashSet<object> _failed = [];
     private readonly HashSet<object> _newcomers = [];
-    private readonly HashSet<object> _replacements = [];
     private bool _hasLostOne;
 
     public SubscriberState State
@@ -20,7 +19,7 @@ internal sealed class Subscribers(Action changed)
         get
         {
             lock (_gate)
-                return new(_pending.Count > 0, _failed.Count > 0, _hasLostOne && _replacements.Count == 0);
+                return new(_pending.Count > 0, _failed.Count > 0, _hasLostOne);
         }
     }
 
@@ -33,7 +32,7 @@ internal sealed class Subscribers(Action changed)
         return Disposable.Create(() =>
         {
             stay?.Dispose();
-            Update(() => Array.ForEach([_pending, _failed, _newcomers, _replacements], set => set.Remove(subscriber)));
+            Update(() => Array.ForEach([_pending, _failed, _newcomers], set => set.Remove(subscriber)));
         });
     }
 
@@ -45,10 +44,9 @@ internal sealed class Subscribers(Action changed)
     {
         _hasLostOne = true;
         _newcomers.Clear();
-        _replacements.Clear();
     });
 
-    private void OnStayed(object subscriber) => Update(() => _ = _newcomers.Remove(subscriber) && _replacements.Add(subscriber));
+    private void OnStayed(object subscriber) => Update(() => _hasLostOne &= !_newcomers.Remove(subscriber));
 
     private void Update(Action change)
     {

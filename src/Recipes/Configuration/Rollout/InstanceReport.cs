@@ -156,6 +156,9 @@ internal enum KeyNoteKind
     Misspelled = 2,
     HeldBack = 3,
     Undelivered = 4,
+
+    /// <summary>The key is not stored, and a stored list element hides its local value.</summary>
+    Hidden = 5,
 }
 
 [JsonSerializable(typeof(InstanceReport))]

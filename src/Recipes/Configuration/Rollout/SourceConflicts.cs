@@ -21,12 +21,12 @@ internal static class SourceConflicts
                     + (isDropped ? "Add the element to its list." : "Remove the key from that source.")));
 
     /// <summary>Names the keys that the elements of whole lists hide, because an earlier source has another element at that position.</summary>
-    public static IEnumerable<ConfigurationWarning> ReplacedElements(ConfigurationValues stored, EarlierSources earlier) =>
+    public static IEnumerable<(string[] Keys, ConfigurationWarning Warning)> ReplacedElements(ConfigurationValues stored, EarlierSources earlier) =>
         from list in stored.Lists
         where stored.ListOf(list) == list
         let keys = earlier.HiddenAt(list).Where(key => !stored.Drops(key) && !stored.Has(key)).ToArray()
         where keys.Length > 0
-        select new ConfigurationWarning(list, $"The list '{list}' replaces elements of an earlier source, so these keys do not apply: {EarlierSources.Name(keys)}.");
+        select (keys, new ConfigurationWarning(list, $"The list '{list}' replaces elements of an earlier source, so these keys do not apply: {EarlierSources.Name(keys)}."));
 
     public static IEnumerable<ConfigurationWarning> ExtendedLists(ConfigurationValues stored, IConfiguration configuration) =>
         from list in stored.Keys.SelectMany(static pair => ListsOf(pair.Key, pair.Value)).Distinct(StringComparer.OrdinalIgnoreCase)

@@ -12,6 +12,7 @@ internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[]
         ConfigurationValues stored = SnapshotScope.ValuesOf(provider);
         IConfiguration configuration = verdict.Guards.Configuration!;
         (KeyNote Note, ConfigurationWarning Warning)[] overridden = [.. SourceConflicts.Overridden(stored, configuration)];
+        (string[] Keys, ConfigurationWarning Warning)[] replaced = [.. SourceConflicts.ReplacedElements(stored, provider.Earlier)];
         BindingFinding[] findings =
         [
             .. verdict.Guards.All.SelectMany(static guard => guard.Successes.SelectMany(guard.FindingsOf))
@@ -24,7 +25,7 @@ internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[]
                 failure.Attempt.Reads.Roots.FirstOrDefault(""), $"{failure.Reason} No earlier values are in use, so this blocks no other change."));
         IEnumerable<ConfigurationWarning> ofKeys = overridden.Select(static found => found.Warning)
             .Concat(SourceConflicts.ExtendedLists(stored, configuration))
-            .Concat(SourceConflicts.ReplacedElements(stored, provider.Earlier))
+            .Concat(replaced.Select(static found => found.Warning))
             .Concat(findings.Select(static finding => new ConfigurationWarning(finding.Key, $"'{finding.Key}' {finding.Warning}")))
             .DistinctBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase)
             .OrderBy(static warning => warning.Key, StringComparer.OrdinalIgnoreCase);
@@ -32,7 +33,8 @@ internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[]
         // The application may read a key itself that only resembles a property.
         IEnumerable<KeyNote> misspelled = findings.Where(finding => finding.IsUnknownKey && !provider.DirectReads.Reach(finding.Key))
             .Select(static finding => new KeyNote(finding.Key, KeyNoteKind.Misspelled, ""));
-        return new([.. ofSetup.Distinct(), .. ofEarlyReads, .. ofKeys], [.. overridden.Select(static found => found.Note), .. misspelled]);
+        IEnumerable<KeyNote> hidden = replaced.SelectMany(static found => found.Keys).Select(static key => new KeyNote(key, KeyNoteKind.Hidden, ""));
+        return new([.. ofSetup.Distinct(), .. ofEarlyReads, .. ofKeys], [.. overridden.Select(static found => found.Note), .. misspelled, .. hidden]);
     }
 
     /// <summary>Options do not get an overridden value, so their read of its key did not check it.</summary>

@@ -12,12 +12,15 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 {
     private const int MaxNamed = 5;
 
+    /// <summary>Whether the provider is becoming the last one. A configuration lists it only after its first load.</summary>
+    public bool IsBeingAdded { get; set; }
+
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
+    private List<IConfigurationProvider> All => [.. configuration?.Providers ?? [], .. IsBeingAdded ? [provider] : Array.Empty<IConfigurationProvider>()];
+
     /// <summary>The earlier providers, latest first, or null if they are not known.</summary>
-    private IConfigurationProvider[]? Providers => configuration?.Providers.ToList() is { } all && all.IndexOf(provider) is >= 0 and var position
-        ? [.. all.Take(position).Reverse()]
-        : null;
+    private IConfigurationProvider[]? Providers => All is var all && all.IndexOf(provider) is >= 0 and var position ? [.. all.Take(position).Reverse()] : null;
 
     public static string Name(IEnumerable<string> keys) => string.Join(", ", keys.Take(MaxNamed + 1).Select(static (key, i) => i < MaxNamed ? $"'{key}'" : "..."));
 
@@ -57,15 +60,15 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     /// <summary>Lists the keys of earlier sources at or under a path that read as null because of this provider.</summary>
     public IEnumerable<string> HiddenAt(string path) => (Providers ?? []).SelectMany(earlier => KeysAt(earlier, path))
-        .Where(key => !Stored.Keys.ContainsKey(key) && TryReplace(key, out string? value) && value is null && configuration![key] is null);
+        .Where(key => !Stored.Keys.ContainsKey(key) && TryReplace(key, out string? value) && value is null)
+        .Where(key => !All.SkipWhile(other => other != provider).Any(later => later.TryGet(key, out string? value) && value is not null));
 
     /// <summary>Checks the list elements that a change concerns, in this provider and in those for which it is an earlier source.</summary>
     /// <returns>Why the values must be rejected, or null.</returns>
     public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
     {
         using var scope = new SnapshotScope(new() { [provider] = values });
-        EarlierSources[] withLists =
-            [.. configuration?.Providers.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists) ?? []];
+        EarlierSources[] withLists = [.. All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists)];
         string[] keys =
         [
             .. withLists.SelectMany(other => changed.Select(other.Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(other.HiddenAt))
@@ -76,7 +79,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
             + "Store those keys too, or remove that element from the earlier source."));
 
-        bool HasChildren(string path) => configuration!.GetSection(path).GetChildren().Any();
+        bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();
     }
 
     private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
@@ -166,6 +167,7 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
             if (!IsLoaded)
                 MoveTo(State.FallingBack(FileValues, withoutValues()), notify: true);
             MoveTo(State with { HasStarted = true });
+            Earlier.IsBeingAdded = false;
         }
     }
 
@@ -240,6 +242,13 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
         bool notifies;
         lock (_gate)
         {
+            // A change in another source can end the conflict for which a list was rejected.
+            if (_progress.Rejection is { Keys: { } keys, Error: { InnerException: null } conflict } && _state.Failure == conflict
+                && Earlier.ConflictIn(_keys.Values, keys) is null)
+            {
+                _ = ApplyAsync(new(new Dictionary<ZnodePath, Znode?>(), IsComplete: false));
+            }
+
             (snapshot, notifies) = (new(_state, Values, _progress, _keys.HasRoot, [.. _changed]), Interlocked.Exchange(ref _mustNotify, false));
             _changed.Clear();
         }

@@ -174,7 +174,7 @@ public sealed class ConfigurationRollout
             {
                 (RolloutState state, string? reason, bool isPending) =
                     await target.CompareAsync(report, entry.Stat.Mzxid, earlier.GetValueOrDefault(entry.Path), cancellationToken);
-                ReportedKeys keys = new(report, target.IsReachedBy(report) ? key => target.Decides(report, key) : null);
+                ReportedKeys keys = new(report, target.IsReachedBy(report) ? target.ValuesOf(report) : null);
                 results.Add(new(entry.Describe(state, reason) with { Keys = keys }, isPending, state == RolloutState.Applied ? report : null));
             }
         }

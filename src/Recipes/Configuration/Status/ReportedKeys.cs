@@ -16,8 +16,8 @@ internal enum KeyUseState
 internal sealed record KeyUse(KeyUseState State, string Detail = "", long Zxid = 0);
 
 /// <summary>Answers from an instance's report what it does with a key.</summary>
-/// <param name="isStored">Whether the instance's subtrees decide a key, or null if the instance has not processed their latest change.</param>
-internal sealed class ReportedKeys(InstanceReport report, Func<string, bool>? isStored)
+/// <param name="stored">The keys of the instance's subtrees, or null if the instance has not processed their latest change.</param>
+internal sealed class ReportedKeys(InstanceReport report, IEnumerable<ConfigurationValues>? stored)
 {
     /// <summary>Whether a later source overrides a key, or its name is a misspelling of a property.</summary>
     public bool HasNoEffect(string key) => NotesOn(key).Any(static note => note.Kind is KeyNoteKind.Overridden or KeyNoteKind.Misspelled);
@@ -26,7 +26,7 @@ internal sealed class ReportedKeys(InstanceReport report, Func<string, bool>? is
     {
         if (report.Notes is null)
             return new(KeyUseState.Unknown, Clean(report.Rejection) ?? "The instance is older than 0.12.0.");
-        if (isStored is null)
+        if (stored is null)
             return new(KeyUseState.Behind, Clean(report.Rejection) ?? "");
 
         // A source that rejects a change keeps all of its values, and names the changed keys unless the znodes are unusable.
@@ -46,7 +46,11 @@ internal sealed class ReportedKeys(InstanceReport report, Func<string, bool>? is
             return new(KeyUseState.Behind, InstanceReport.Clean(undelivered.By));
         if (report.OmitsNotes || ofSource?.Keys.Count >= InstanceReport.MaxChecked)
             return new(KeyUseState.Unknown, "The report is cut short.");
-        return isStored(key) ? new(KeyUseState.Stored, Of(KeyNoteKind.Misspelled) is [] ? "" : "It matches no property of the options.") : new(KeyUseState.Local);
+        if (stored.Any(values => values.Has(key)))
+            return new(KeyUseState.Stored, Of(KeyNoteKind.Misspelled) is [] ? "It uses the stored value." : "The stored key matches no property of the options.");
+        return Of(KeyNoteKind.Hidden) is [_, ..] || stored.Any(values => values.Drops(key))
+            ? new(KeyUseState.Stored, "The stored configuration leaves it out, and hides any local value.")
+            : new(KeyUseState.Local);
 
         KeyNote[] Of(KeyNoteKind kind) => Array.FindAll(notes, note => note.Kind == kind);
     }

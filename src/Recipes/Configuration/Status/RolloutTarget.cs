@@ -51,9 +51,8 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
     public bool IsReachedBy(InstanceReport report) => !report.ReadFailed && report.Zxids.All(processed =>
         _zxids.GetValueOrDefault(processed.Key) is { } target && (target == 0 ? processed.Value == 0 : processed.Value >= target));
 
-    /// <summary>Whether the subtrees of an instance that has reached the target have a key or a section, or drop it.</summary>
-    public bool Decides(InstanceReport report, string key) =>
-        report.Zxids.Keys.Select(subtree => ValuesOf(PathOf(subtree), report.Layout)).Any(values => values.Has(key) || values.Drops(key));
+    /// <summary>Returns the keys of each subtree of an instance that has reached the target.</summary>
+    public IEnumerable<ConfigurationValues> ValuesOf(InstanceReport report) => report.Zxids.Keys.Select(subtree => ValuesOf(PathOf(subtree), report.Layout));
 
     /// <summary>After a change, only the subscribers to the options that it concerns count.</summary>
     private static SubscriberDelay? DelayOf(InstanceReport report, InstanceReport? earlier)

@@ -10,11 +10,10 @@ internal sealed record KeyInstance(ConfigurationInstance Instance, KeyUse Use, l
 
     public string Description => Use.State switch
     {
-        KeyUseState.Stored => $"It uses the stored value. {Use.Detail}".TrimEnd(),
         KeyUseState.Behind => Use.Detail.Length > 0 ? Use.Detail : "It has not processed the latest change.",
         KeyUseState.Overridden => $"Overridden by {Use.Detail}.",
         KeyUseState.HeldBack => $"Held back by {Use.Detail} since {(Revision is { } number ? Invariant($"revision {number}") : Invariant($"zxid 0x{Use.Zxid:x}"))}.",
-        KeyUseState.Local => "The key is not stored, so the instance uses its own value.",
+        KeyUseState.Local => "The key is not stored in this root, so the instance uses its other sources.",
         _ => Use.Detail,
     };
 

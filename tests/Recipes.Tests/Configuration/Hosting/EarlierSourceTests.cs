@@ -63,6 +63,34 @@ public sealed class EarlierSourceTests : HostFixture
     }
 
     [Fact]
+    public async Task A_rejected_list_applies_once_the_earlier_source_has_dropped_its_element()
+    {
+        await WriteAsync("/config", Users);
+        await WriteAsync("/runtime", "{}");
+        using IHost host = Build([], static builder => builder.AddConfiguration("/runtime", AsJson));
+        Assert.Equal(RolloutState.Rejected, (await StoreAsync("/runtime", """{"L":[{"Name":"bob"}]}""")).State);
+
+        await WriteAsync("/config", "{}");
+
+        await UntilAsync(() => Show(ConfigurationOf(host)) == "0:Name=bob", "the list applies");
+    }
+
+    [Theory]
+    [InlineData("eve", true)]
+    [InlineData("bob", false)]
+    public async Task A_source_without_a_host_checks_its_first_load(string localName, bool fails)
+    {
+        await WriteAsync("/config", """{"L":[{"Name":"bob"}]}""");
+        using var configuration = new ConfigurationManager();
+        configuration.AddInMemoryCollection([new("L:0:Name", localName), new("L:0:IsAdmin", "true")]);
+
+        Exception? error = Record.Exception(() => configuration.AddCoordination(Server.ConnectionString, "/config", AsJson));
+
+        Assert.Equal(fails, error?.Message.Contains("'L:0:IsAdmin'", StringComparison.Ordinal) == true);
+        Assert.Equal($"0:IsAdmin=true 0:Name={localName}", Show(configuration));
+    }
+
+    [Fact]
     public async Task A_fallback_file_with_such_a_list_is_not_used()
     {
         await WriteAsync("/config", """{"L":[{"Name":"bob"}]}""");

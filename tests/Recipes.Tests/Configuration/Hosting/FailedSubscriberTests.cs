@@ -87,6 +87,38 @@ public sealed class FailedSubscriberTests : HostFixture
         await RecipeFixture.UntilAsync(async () => (await StatusAsync()).State == RolloutState.Applied, "the new subscriber ends the report");
         Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
         replacement.Dispose();
+        Assert.Equal(HealthStatus.Healthy, await HealthAsync(host));
+    }
+
+    [Fact]
+    public async Task A_rollout_awaits_a_subscription_that_Rx_has_disposed_until_its_exception_arrives()
+    {
+        using IHost host = await BuildWithPricesAsync();
+        using var release = new ManualResetEventSlim();
+        var disposed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using IDisposable lost = ValuesOf(host)
+            .Finally(() => _ = (disposed.TrySetResult(), release.Wait(Hang.Limit)))
+            .Subscribe(static prices => ThrowIf(prices.Vat == 13));
+        Task<ConfigurationInstance> waiting = StoreAsync("Prices/Vat", "13");
+        await disposed.Task.WaitAsync(Hang.Limit);
+
+        await RecipeFixture.UntilAsync(
+            async () => waiting.IsCompleted || await ConfigurationRollout.GetInstancesAsync(Writer, "/config") is [{ Reason: "A subscriber to Prices is still processing a change." }],
+            "the change is reported");
+        release.Set();
+
+        Assert.Equal(RolloutState.Unknown, (await waiting).State);
+    }
+
+    [Fact]
+    public async Task A_lost_subscription_to_plain_options_that_were_read_before_is_reported()
+    {
+        using IHost host = await BuildWithPricesAsync();
+        using IServiceScope request = host.Services.CreateScope();
+        Assert.Equal(19, request.ServiceProvider.GetRequiredService<IOptionsSnapshot<Prices>>().Get("plain").Vat);
+
+        using IDisposable lost = ValuesOf(host, "plain").Select(static prices => prices.Vat).Subscribe(static _ => ThrowIf(true));
+
         Assert.Equal(HealthStatus.Degraded, await HealthAsync(host));
     }
 
