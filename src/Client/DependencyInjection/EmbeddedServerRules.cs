@@ -11,6 +11,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class EmbeddedServerRules(IServiceProvider services, object? key)
 {
+    private const string ServerInterface = "Microsoft.AspNetCore.Hosting.Server.IServer";
     private const string Remedy =
         "An embedded server gives each instance its own locks, leaders and data. In a deployment, remove that call. In a test, call "
         + "UseEmbeddedCoordinationServer, use the Development environment, or set a name with 'Test' in code and not in a variable or argument.";
@@ -27,7 +28,7 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
     // A deployment can have a name such as "Test" too. Only a name from code, or a test host, shows that the process is a test.
     private string? OriginOfUnprovenTest =>
         _server is { IsPerHost: true } && BuildTool.Current is null && Host is { } host && NamesTest(host.EnvironmentName)
-        && !services.GetServices<CoordinationBuilder>().Any(static client => client.IsUnderTestHost)
+        && !services.GetServices<CoordinationBuilder>().Any(static client => client.IsUnderTestHost || HasTestServer(client.Services))
             ? SettingSources.OriginOfEnvironment(host.EnvironmentName)
             : null;
 
@@ -80,6 +81,12 @@ internal sealed class EmbeddedServerRules(IServiceProvider services, object? key
                     : Remedy)
             : null;
     }
+
+    /// <summary>Reads the registration, because creating a web server can need the options that are being validated.</summary>
+    private static bool HasTestServer(IServiceCollection registrations) =>
+        registrations.LastOrDefault(static one => one is { IsKeyedService: false, ServiceType.FullName: ServerInterface }) is { } server
+        && (server.ImplementationType ?? server.ImplementationInstance?.GetType() ?? server.ImplementationFactory?.Method.ReturnType)
+            is { FullName: "Microsoft.AspNetCore.TestHost.TestServer" };
 
     /// <summary>Ignores case only at the start of a word, so that "e2e-test" matches and "latest" does not.</summary>
     private static bool NamesTest(string environment) => Enumerable.Range(0, environment.Length).Any(at => environment.AsSpan(at).StartsWith(

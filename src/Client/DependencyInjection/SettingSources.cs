@@ -45,19 +45,18 @@ internal static class SettingSources
     }
 
     /// <summary>Whether the process was given a connection string, in a variable or an argument that another provider may hide.</summary>
-    public static bool IsGivenToProcess(string address)
-    {
-        IEnumerable<string> variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static each => $"{each.Key}={each.Value}");
-        return KeysOf(variables.Concat(Arguments()), address).Any(NamesConnectionString);
-    }
+    public static bool IsGivenToProcess(string address) => KeysOf(Variables().Concat(Arguments()), address).Any(NamesConnectionString);
 
-    /// <summary>Returns the variable or argument that gave the process an environment name, or null if none did.</summary>
+    /// <summary>Returns the variable or argument that gave the process an environment name, or null if none did. .NET ignores their case.</summary>
     public static string? OriginOfEnvironment(string name) =>
         KeysOf(Arguments(), name).Any(static key => key.TrimStart('-', '/').Equals(HostDefaults.EnvironmentKey, StringComparison.OrdinalIgnoreCase))
             ? "--environment"
-            : Array.Find(EnvironmentVariables, variable => Environment.GetEnvironmentVariable(variable) == name);
+            : KeysOf(Variables(), name).FirstOrDefault(static key => EnvironmentVariables.Contains(key, StringComparer.OrdinalIgnoreCase));
 
     public static bool NamesConnectionString(string key) => key.Contains(nameof(CoordinationOptions.ConnectionString), StringComparison.OrdinalIgnoreCase);
+
+    private static IEnumerable<string> Variables() =>
+        Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(static each => $"{each.Key}={each.Value}");
 
     /// <summary>The process's arguments, and each pair of them as <c>NAME=VALUE</c>.</summary>
     private static IEnumerable<string> Arguments()

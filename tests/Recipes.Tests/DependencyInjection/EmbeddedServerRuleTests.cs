@@ -139,8 +139,10 @@ public sealed class EmbeddedServerRuleTests
     {
         private const string Web = "ASPNETCORE_ENVIRONMENT";
         private const string Generic = "DOTNET_ENVIRONMENT";
+        private const string MixedCase = "ASPNETCORE_Environment";
+        private const string LowerCase = "dotnet_environment";
 
-        private readonly Dictionary<string, string?> _earlier = new[] { Web, Generic }.ToDictionary(
+        private readonly Dictionary<string, string?> _earlier = new[] { Web, Generic, MixedCase, LowerCase }.ToDictionary(
             static name => name, static name => Environment.GetEnvironmentVariable(name), StringComparer.Ordinal);
 
         public void Dispose()
@@ -152,6 +154,8 @@ public sealed class EmbeddedServerRuleTests
         [Theory]
         [InlineData(Web, "Test")]
         [InlineData(Generic, "UserAcceptanceTest")]
+        [InlineData(MixedCase, "Test")]
+        [InlineData(LowerCase, "Test")]
         public Task A_test_name_from_a_variable_fails_the_start(string variable, string environment)
         {
             Environment.SetEnvironmentVariable(variable, environment);
