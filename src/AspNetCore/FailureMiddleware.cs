@@ -55,13 +55,15 @@ internal sealed class FailureMiddleware : IStartupFilter
     /// <summary>
     /// Whether the handler has begun a body whose end the client cannot verify. Any of the request's tasks can call this, so it avoids the
     /// caches of <c>HttpContext</c>. A compressor sets the content encoding at the first write, and can keep the bytes until a flush.
+    /// A seekable body is the buffer of a middleware, such as a response logger.
     /// </summary>
     private static bool IsStreaming(IFeatureCollection features) =>
         features.Get<IHttpResponseFeature>() is { Headers.ContentLength: null } response
         && (response.HasStarted
             || response.Headers.ContentEncoding.Count > 0
             || AnnouncesBody(response.Headers.ContentType)
-            || features.Get<IHttpResponseBodyFeature>()?.Writer is { CanGetUnflushedBytes: true, UnflushedBytes: > 0 });
+            || features.Get<IHttpResponseBodyFeature>()
+                is { Writer: { CanGetUnflushedBytes: true, UnflushedBytes: > 0 } } or { Stream: { CanSeek: true, Length: > 0 } });
 
     /// <summary>
     /// After a content type, the first rows can be in the handler's own buffer. Plain text and JSON prove nothing, because ASP.NET Core and

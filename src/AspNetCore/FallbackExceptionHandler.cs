@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -22,6 +23,7 @@ internal sealed class FallbackExceptionHandler : IExceptionHandler, IDeveloperPa
         AddFirst(services, ServiceDescriptor.Singleton<IDeveloperPageExceptionFilter, FallbackExceptionHandler>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<ProblemDetailsOptions>, FallbackExceptionHandler>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, ResponseGuard>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<MvcOptions>, ResponseGuard.ForMvc>());
         ProblemJson.Register(services);
     }
 

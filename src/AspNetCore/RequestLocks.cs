@@ -156,6 +156,9 @@ internal sealed class RequestLocks : IRequestLocks
 
     private static async Task ReportLossAsync(HttpContext context)
     {
+        if (LostHandleScope.IsResponseCompleted)
+            return;
+
         // A compressor would put the bytes that it has kept before the problem details.
         HttpResponse response = context.Response;
         if (LockProblem.CanReplace(response) && response.Headers.ContentEncoding.Count == 0)
@@ -164,9 +167,6 @@ internal sealed class RequestLocks : IRequestLocks
                 response, "The request lost its lock or held it for too long. Some or all of its work may have been done.");
             return;
         }
-
-        if (LostHandleScope.IsResponseCompleted)
-            return;
 
         // A truncated body must not look complete to the caller or to a cache. Only an exception stops a cache, and none stores a WebSocket.
         if (!LockProblem.CanReplace(response))

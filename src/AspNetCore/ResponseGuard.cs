@@ -1,17 +1,22 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Abstractions;
+using Microsoft.AspNetCore.Mvc.Filters;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Matching;
+using Microsoft.Extensions.Options;
 using CandidateSet = Microsoft.AspNetCore.Routing.Matching.CandidateSet;
 
 namespace Coordination.AspNetCore;
 
 /// <summary>
-/// Throws when a lost lock has cut a response short. As a routing policy, it runs around every endpoint, inside the application's middleware.
+/// Throws when a lost lock has cut a response short. It runs around every endpoint, inside the application's middleware.
 /// After a normal return, a compressor would mark the end of the body, and a cache would store it.
 /// </summary>
 internal sealed class ResponseGuard : MatcherPolicy, IEndpointSelectorPolicy
@@ -64,7 +69,7 @@ internal sealed class ResponseGuard : MatcherPolicy, IEndpointSelectorPolicy
 
     private static Endpoint Guard(Endpoint endpoint)
     {
-        if (endpoint.RequestDelegate is not { } handler)
+        if (endpoint.RequestDelegate is not { } handler || endpoint.Metadata.GetMetadata<ActionDescriptor>() is not null)
             return endpoint;
 
         RequestDelegate guarded = context => RunAsync(context, handler);
@@ -82,6 +87,25 @@ internal sealed class ResponseGuard : MatcherPolicy, IEndpointSelectorPolicy
         && !HttpMethods.IsConnect(context.Request.Method)
         && (context.Response.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) != true
             || context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers["grpc-status"].ToString() == "0");
+
+    /// <summary>
+    /// Guards actions and pages with a filter, so that a request's endpoint stays the object that <see cref="EndpointDataSource"/> lists.
+    /// Minimal APIs have no global filter, but their data source creates new objects for each reader anyway.
+    /// </summary>
+    internal sealed class ForMvc : IPostConfigureOptions<MvcOptions>, IAsyncResourceFilter, IOrderedFilter
+    {
+        public int Order => int.MinValue;
+
+        public void PostConfigure(string? name, MvcOptions options) => options.Filters.Insert(0, this);
+
+        public Task OnResourceExecutionAsync(ResourceExecutingContext context, ResourceExecutionDelegate next) =>
+            RunAsync(context.HttpContext, async _ =>
+            {
+                // MVC reports an exception in the result of next() instead of throwing it.
+                if (await next() is { Exception: { } failure, ExceptionHandled: false })
+                    ExceptionDispatchInfo.Throw(failure);
+            });
+    }
 
     /// <summary>Notices <c>Response.CompleteAsync()</c>, because ASP.NET Core does not tell whether a response is complete.</summary>
     private sealed class WatchedBody(IHttpResponseBodyFeature body) : IHttpResponseBodyFeature

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.ResponseCompression;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -188,6 +189,100 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
 
         Assert.StartsWith(expected, await OutcomeAsync(), StringComparison.Ordinal);
         Assert.StartsWith(expected, await OutcomeAsync(Locked), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/api")]
+    [InlineData("/mvc")]
+    public async Task Rows_that_wait_in_a_middlewares_buffer_are_replaced_after_a_loss(string endpoint)
+    {
+        await StartBehindAsync("buffer");
+
+        _app.Handler = context => Task.FromResult<object?>(RowsAsync(context, loses: true));
+        Assert.StartsWith("503 {", await OutcomeAsync(endpoint), StringComparison.Ordinal);
+        _app.Handler = context => Task.FromResult<object?>(RowsAsync(context, loses: false));
+        Assert.Equal("200 [1,2]", await OutcomeAsync(endpoint));
+
+        async IAsyncEnumerable<int> RowsAsync(HttpContext context, bool loses)
+        {
+            await using IDistributedLockHandle handle = await HandleOfAsync(context);
+            yield return 1;
+            if (loses)
+                await _app.LoseAsync(handle);
+            else
+                yield return 2;
+        }
+    }
+
+    [Theory]
+    [InlineData("completed", "/api")]
+    [InlineData("completed", "/mvc")]
+    [InlineData("completed", Locked)]
+    [InlineData("known length", "/api")]
+    [InlineData("released", "/api")]
+    [InlineData("fallback", "/api")]
+    public async Task A_whole_response_in_a_middlewares_buffer_survives_a_loss(string kind, string endpoint)
+    {
+        _app.Handler = async context =>
+        {
+            context.Response.ContentLength = kind == "known length" ? 3 : null;
+            await using (IDistributedLockHandle handle = await HandleOfAsync(context))
+            {
+                if (kind != "fallback")
+                    await context.Response.WriteAsync("row");
+                if (kind == "completed")
+                    await context.Response.CompleteAsync();
+                if (kind != "released")
+                    await _app.LoseAsync(handle);
+            }
+
+            if (kind == "released")
+                await _app.LoseSessionAsync(_app.Client.Session.Lost);
+            if (kind == "fallback")
+                await context.Response.WriteAsync("row");
+            return null;
+        };
+        await StartBehindAsync("buffer");
+
+        Assert.Equal("200 row", await OutcomeAsync(endpoint));
+    }
+
+    [Fact]
+    public async Task An_actions_endpoint_is_the_one_that_the_data_source_lists()
+    {
+        Endpoint? inMiddleware = null, inAction = null;
+        _app.Handler = context =>
+        {
+            inAction = context.GetEndpoint();
+            return Task.FromResult<object?>("row");
+        };
+        await _app.StartAsync(use: app => app.Use((context, next) =>
+        {
+            inMiddleware = context.GetEndpoint();
+            return next(context);
+        }));
+
+        Assert.Equal("200 row", await OutcomeAsync("/mvc"));
+        Assert.Contains(inMiddleware, _app.Services.GetRequiredService<EndpointDataSource>().Endpoints);
+        Assert.Same(inMiddleware, inAction);
+    }
+
+    [Fact]
+    public async Task An_actions_own_exception_is_not_replaced_after_a_loss()
+    {
+        var own = new InvalidDataException();
+        _app.Handler = async context =>
+        {
+            await using IDistributedLockHandle handle = await AcquireAsync("rows");
+            await context.Response.WriteAsync("row");
+            await _app.LoseAsync(handle);
+            throw own;
+        };
+        await StartBehindAsync("none");
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => _app.Http.GetAsync("/mvc"));
+
+        Assert.Same(own, _failure);
     }
 
     [Theory]
@@ -510,6 +605,7 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
                 "br" or "gzip" => app.UseResponseCompression(),
                 "response cache" => app.UseResponseCaching(),
                 "output cache" => app.UseOutputCache(),
+                "buffer" => app.Use(BufferAsync),
                 "WebSockets" => app.UseWebSockets(),
                 _ => app,
             };
@@ -517,6 +613,23 @@ public sealed class LostStreamTests(ServerFixture server) : IClassFixture<Server
             app.Map(Locked, async (HttpRequest request) => await _app.Handler(request.HttpContext) ?? Results.Empty)
                 .RequireLock("endpoint", Hang.Limit);
         });
+
+    /// <summary>Keeps the body in memory until the handler has returned, as a response logger does.</summary>
+    private static async Task BufferAsync(HttpContext context, RequestDelegate next)
+    {
+        Stream body = context.Response.Body;
+        using var buffer = new MemoryStream();
+        context.Response.Body = buffer;
+        try
+        {
+            await next(context);
+            await body.WriteAsync(buffer.ToArray());
+        }
+        finally
+        {
+            context.Response.Body = body;
+        }
+    }
 
     private Task StartAsync(Func<HttpResponse, Task> write, HttpProtocols protocol = HttpProtocols.Http1)
     {
