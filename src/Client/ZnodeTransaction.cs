@@ -142,7 +142,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
             ErrorCode.NoNode when _guards.ContainsKey(outcome.FailedIndex) =>
                 new SessionLostException($"The transaction was not applied because ownership of {path} is lost.", path),
             ErrorCode.NoNode when isCreate && !path.IsRoot => new ZnodeNotFoundException(
-                path, $"Cannot create {path} because its parent {path.Parent} does not exist. Create the parent first."),
+                path, $"Cannot create {path} because its parent {Shorten(path.Parent.Value)} does not exist. Create the parent first."),
             _ => ServerErrors.Of(outcome.Error, "transaction", path),
         };
     }

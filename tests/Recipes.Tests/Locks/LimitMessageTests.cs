@@ -64,6 +64,16 @@ public sealed class LimitMessageTests : IAsyncLifetime
         AssertShort(await Assert.ThrowsAsync<ZnodeNotFoundException>(() => _client.CreateAsync(huge + "/b").AsTask()), "... does not exist");
     }
 
+    [Theory]
+    [InlineData(250, "a does not exist")]
+    [InlineData(200_000, "... does not exist")]
+    public async Task Only_a_very_long_parent_is_cut_in_a_transactions_message(int length, string expected)
+    {
+        IZnodeTransaction transaction = _client.BeginTransaction().Create($"/{new string('a', length)}/b", "");
+
+        AssertShort(await Assert.ThrowsAsync<ZnodeNotFoundException>(() => transaction.CommitAsync().AsTask()), expected);
+    }
+
     [Fact]
     public void A_deep_name_has_a_lower_limit_and_the_message_says_why()
     {
