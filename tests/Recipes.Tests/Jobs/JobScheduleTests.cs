@@ -68,6 +68,8 @@ public sealed class JobScheduleTests
     [InlineData("30 4 1 * ? *", "minute 4 and hour 1", "minute 30 and hour 4", "'30 4 1 * ?'")]
     [InlineData("0/15 * ? * * *", "minute * and hour ?", "minute 0/15 and hour *", "'0/15 * ? * *'")]
     [InlineData("0 2 ? * 2-6 *", "minute 2 and hour ?", "minute 0 and hour 2", "'0 2 ? * 2-6'")]
+    [InlineData("0 2 ? * MON *", "minute 2 and hour ?", "minute 0 and hour 2", "'0 2 ? * MON'")]
+    [InlineData("0  2 * * ? 2030", "minute 2 and hour *", "minute 0 and hour 2", "'0 2 * * ?'")]
     public void Six_fields_that_may_end_with_a_year_are_rejected_with_both_meanings(string cron, string here, string there, string remedy)
     {
         string message = Assert.Throws<ArgumentException>(() => JobSchedule.Parse(cron)).Message;

@@ -1,6 +1,6 @@
 namespace Coordination.Recipes;
 
-/// <summary>Recognizes valid cron expressions that were probably written for a scheduler that reads them differently.</summary>
+/// <summary>Recognizes cron expressions that were probably written for a scheduler that reads them differently.</summary>
 internal static class CronDialects
 {
     /// <returns>The meanings of an expression that has several, and how to choose one, or null.</returns>

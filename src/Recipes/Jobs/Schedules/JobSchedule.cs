@@ -28,17 +28,18 @@ internal sealed record JobSchedule
 
     public static JobSchedule Parse(string cronExpression)
     {
-        JobSchedule schedule = ParseStored(cronExpression);
-        return CronDialects.AmbiguityOf(schedule.Text) is { } meanings
-            ? throw new ArgumentException(OneLine($"The cron expression '{schedule.Text}' is ambiguous: {meanings}"), nameof(cronExpression))
-            : schedule;
+        // This check comes first, because Cronos would blame the wrong field of another scheduler's expression.
+        string[] fields = FieldsOf(cronExpression);
+        string text = string.Join(' ', fields);
+        return fields.Length is 5 or 6 && CronDialects.AmbiguityOf(text) is { } meanings
+            ? throw new ArgumentException(OneLine($"The cron expression '{text}' is ambiguous: {meanings}"), nameof(cronExpression))
+            : ParseStored(text);
     }
 
     /// <summary>Also accepts the ambiguous expressions that earlier releases stored, and ran with 1 as Monday and the second first.</summary>
     public static JobSchedule ParseStored(string cronExpression)
     {
-        ArgumentNullException.ThrowIfNull(cronExpression);
-        string[] fields = cronExpression.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
+        string[] fields = FieldsOf(cronExpression);
         string text = string.Join(' ', fields);
         const string Advice = "Write five fields (minute, hour, day, month, weekday) such as \"0 2 * * *\", or six with the second first.";
         if (fields is not ([['@', ..]] or { Length: 5 or 6 }))
@@ -95,5 +96,11 @@ internal sealed record JobSchedule
         }
 
         return latest;
+    }
+
+    private static string[] FieldsOf(string cronExpression)
+    {
+        ArgumentNullException.ThrowIfNull(cronExpression);
+        return cronExpression.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries);
     }
 }
