@@ -42,7 +42,7 @@ internal sealed class LockTarget
     public async Task CheckScopeAsync(Invocation call, CoordinationClient client, CancellationToken cancellationToken)
     {
         if (_settings.HasChroot)
-            await CheckChrootAsync(client, cancellationToken);
+            await CheckChrootAsync(call, client, cancellationToken);
         if (_settings.HasChroot || Path.IsRoot)
             return;
 
@@ -83,7 +83,7 @@ internal sealed class LockTarget
             : null;
 
     /// <summary>Refuses a path that repeats the chroot, and a missing chroot that may be a mistake for another. The lock would create it.</summary>
-    private async Task CheckChrootAsync(CoordinationClient client, CancellationToken cancellationToken)
+    private async Task CheckChrootAsync(Invocation call, CoordinationClient client, CancellationToken cancellationToken)
     {
         (ICoordinationClient outside, ZnodePath chroot) = client.WithoutChroot();
         if (_isPath && Path != chroot && Path.IsAtOrBelow(chroot) && await MissingChroot.IsMissingAsync(client, Path.Parent, cancellationToken))
@@ -93,7 +93,7 @@ internal sealed class LockTarget
         }
 
         if (await MissingChroot.IsMissingAsync(outside, chroot, cancellationToken)
-            && await FindAlternativeAsync(outside, chroot, cancellationToken) is { } advice)
+            && await FindAlternativeAsync(call, outside, chroot, cancellationToken) is { } advice)
         {
             throw CliException.Usage($"The chroot {chroot} does not exist, so the command did not run. {advice} "
                 + $"If the chroot is right, first run 'coordination create -p {chroot}' without it.");
@@ -101,15 +101,22 @@ internal sealed class LockTarget
     }
 
     /// <summary>Describes what the user may have meant by a missing chroot. Returns null if nothing suggests a mistake.</summary>
-    private async Task<string?> FindAlternativeAsync(ICoordinationClient outside, ZnodePath missing, CancellationToken cancellationToken)
+    private async Task<string?> FindAlternativeAsync(Invocation call, ICoordinationClient outside, ZnodePath missing, CancellationToken cancellationToken)
     {
         if (AdviceFor(await ApplicationSurvey.ReadAsync(outside, cancellationToken)) is { } applications)
             return applications;
 
-        ChrootSearch search = new(outside, likelyDepth: missing.Value.AsSpan().Count('/'));
-        return !Path.IsRoot && await search.FindAsync(Path, [ZnodePath.Root], cancellationToken) is { } other
-            ? $"{ChrootSearch.Under(other, Path)} exists, and is a different lock. To take it, pass '--server HOST:PORT{other.Value.TrimEnd('/')}'."
-            : null;
+        ChrootSearch search = new(outside);
+        if (!Path.IsRoot && await search.FindOtherAsync(missing, Path, cancellationToken) is { } other)
+            return $"{ChrootSearch.Under(other, Path)} exists, and is a different lock. To take it, pass '--server HOST:PORT{other.Value.TrimEnd('/')}'.";
+
+        if (search.IsCut)
+        {
+            call.Output.Warning("The search for this lock under other chroots skipped a part of the tree, because its limit is "
+                + $"{Formats.Count(ChrootSearch.MaxZnodes, "znode")}. If {missing} is mistyped, the command can run beside the lock's holder.");
+        }
+
+        return null;
     }
 
     private CliException Refusal(string advice) => CliException.Usage(

@@ -3,10 +3,11 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Tests.Recipes;
 
-/// <summary>The test holds the lock that the tool would take, so a timeout shows that the tool has tried it, and no command ever starts.</summary>
+/// <summary>The test holds the lock that the tool would take, so a timeout shows that the tool has tried it.</summary>
 public sealed class LockScopeTests : IAsyncLifetime
 {
     private const string Outside = "--path /locks/migrations";
+    private const string CutWarning = "warning: The search for this lock under other chroots skipped";
 
     private TestTool _tool = null!;
 
@@ -103,6 +104,9 @@ public sealed class LockScopeTests : IAsyncLifetime
     [InlineData("/production/shop", "/shop", "report")]
     [InlineData("/eu/production/shop", "/ue/production/shop", "report")]
     [InlineData("", "/shop", "report")]
+    [InlineData("/prod/eu/shop", "/prod/eushop", "report")]
+    [InlineData("/prod/eu/shop", "/prod/shop", "report")]
+    [InlineData("/a/b/c/d/e/shop", "/shop", "report")]
     public async Task A_missing_chroot_is_refused_if_another_has_the_lock(string right, string mistyped, string target)
     {
         string arguments = $"{target} --server {_tool.Server.ConnectionString}{mistyped}";
@@ -114,6 +118,62 @@ public sealed class LockScopeTests : IAsyncLifetime
         await _tool.Client.CreateLock($"{mistyped}/locks/report").AcquireAsync();
         await ExpectQuietAttemptAsync(arguments);
     }
+
+    [Fact]
+    public async Task A_missing_chroot_is_refused_if_one_of_many_siblings_has_the_lock()
+    {
+        await CreateChildrenAsync("/tenants", 1100);
+        await _tool.Client.CreateLock("/tenants/t5/locks/report").AcquireAsync();
+
+        (await LockAsync($"report --server {_tool.Server.ConnectionString}/tenants/t5x")).Expect(ExitCodes.Usage, " /tenants/t5/locks/report exists");
+        await ExpectCompleteSearchAsync($"other --server {_tool.Server.ConnectionString}/tenants/new");
+    }
+
+    [Fact]
+    public async Task A_search_that_reaches_its_limit_warns_and_has_seen_the_siblings_of_the_chroot()
+    {
+        await CreateChildrenAsync("/data", 24_000);
+        await CreateChildrenAsync("/tenants", 27_000);
+        await _tool.Client.CreateLock("/tenants/t5/locks/report").AcquireAsync();
+
+        (await LockAsync($"report --server {_tool.Server.ConnectionString}/tenants/t5x")).Expect(ExitCodes.Usage, " /tenants/t5/locks/report exists");
+        (await LockAsync($"other --server {_tool.Server.ConnectionString}/new")).Expect(ExitCodes.Success, CutWarning);
+    }
+
+    [Fact]
+    public async Task Only_a_znode_that_has_had_contenders_counts_as_the_lock_at_a_path()
+    {
+        await _tool.Client.CreateOrSetAsync("/data/a/report", "");
+        await _tool.Client.CreateOrSetAsync("/data/b/report/title", "");
+        await _tool.Client.CreateOrSetAsync("/eu/production/shop/job", "");
+        await (await _tool.Client.CreateLock("/eu/production/shop/job").AcquireAsync()).DisposeAsync();
+        await _tool.Client.CreateLock("/eu/production/shop/held").AcquireAsync();
+
+        foreach (string path in (string[])["/job", "/held"])
+            (await LockAsync($"--path {path} --server {_tool.Server.ConnectionString}/new")).Expect(ExitCodes.Usage, $"/shop{path} exists");
+        await ExpectCompleteSearchAsync($"--path /report --server {_tool.Server.ConnectionString}/new");
+    }
+
+    [Fact]
+    public async Task Concurrent_commands_can_share_a_new_chroot()
+    {
+        for (int round = 0; round < 20; round++)
+        {
+            string[] arguments =
+                ["lock", $"race{round}", "--server", $"{_tool.Server.ConnectionString}/fresh{round}", "--", Environment.ProcessPath!, "--help"];
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => _tool.SucceedAsync(arguments)));
+        }
+    }
+
+    private async Task CreateChildrenAsync(string parent, int count)
+    {
+        await _tool.Client.CreateAsync(parent);
+        foreach (int[] numbers in Enumerable.Range(0, count).Chunk(1000))
+            await numbers.Aggregate(_tool.Client.BeginTransaction(), (all, number) => all.Create($"{parent}/t{number}")).CommitAsync();
+    }
+
+    private async Task ExpectCompleteSearchAsync(string arguments) =>
+        Assert.DoesNotContain(CutWarning, (await LockAsync(arguments)).Expect(ExitCodes.Success).Error, StringComparison.Ordinal);
 
     private async Task ExpectQuietAttemptAsync(string arguments) =>
         Assert.DoesNotContain("warning", (await LockAsync(arguments)).Expect(ExitCodes.Timeout).Error, StringComparison.Ordinal);
