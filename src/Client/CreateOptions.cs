@@ -72,6 +72,7 @@ public sealed record CreateOptions
     /// <summary>
     /// Gets a value indicating whether this client refuses to store a value in the parents that it creates as containers, because the server
     /// would delete the value with them. Such a write throws <see cref="InvalidOperationException"/>. The default is <see langword="true"/>.
+    /// Turning it off exempts only the parents under <see cref="TemporaryParentsUnder"/>, or without that option only the nearest parent.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public bool RefuseValuesInParents { get; init; } = true;

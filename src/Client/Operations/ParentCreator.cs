@@ -27,7 +27,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         ZnodePath at = path;
         while (true)
         {
-            ErrorCode error = await CreateAsync(at, options, cancellationToken);
+            ErrorCode error = await CreateAsync(at, options, isNearest: at == path, cancellationToken);
             if (error is ErrorCode.Ok or ErrorCode.NodeExists)
                 break;
             if (error != ErrorCode.NoNode)
@@ -46,7 +46,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
 
         while (missing.TryPop(out ZnodePath next))
         {
-            ErrorCode error = await CreateAsync(next, options, cancellationToken);
+            ErrorCode error = await CreateAsync(next, options, isNearest: next == path, cancellationToken);
 
             // NoNode means that the server has deleted an empty ancestor meanwhile. The caller then starts over.
             if (error is not (ErrorCode.Ok or ErrorCode.NodeExists or ErrorCode.NoNode))
@@ -54,7 +54,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         }
     }
 
-    private async ValueTask<ErrorCode> CreateAsync(ZnodePath path, CreateOptions options, CancellationToken cancellationToken)
+    private async ValueTask<ErrorCode> CreateAsync(ZnodePath path, CreateOptions options, bool isNearest, CancellationToken cancellationToken)
     {
         if (path.IsRoot)
             return ErrorCode.NodeExists;
@@ -67,7 +67,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
                 CreateOptions kind = persistent ? Persistent : Container;
                 Reply<Create2Response> reply = await operations.SendCreate(path, [], kind, isRetry: false, cancellationToken, Expected).Response;
                 if (reply.Error == ErrorCode.Ok && !persistent)
-                    Track(new(path, reply.Body.Stat.Czxid), options);
+                    Track(new(path, reply.Body.Stat.Czxid), options, isNearest);
                 if (reply.Error != ErrorCode.Unimplemented || persistent)
                     return reply.Error;
                 operations.Parents.ContainersUnknown = true;
@@ -84,11 +84,11 @@ internal sealed class ParentCreator(ZnodeOperations operations)
         }
     }
 
-    private void Track(OwnedParent container, CreateOptions options)
+    private void Track(OwnedParent container, CreateOptions options, bool isNearest)
     {
         if (options.TemporaryParentsUnder is { } kept)
             operations.Parents.ParentAnswered(container.Path, ErrorCode.Ok, container.Czxid, kept, operations.Loop.Time.Milliseconds);
-        else if (options.RefuseValuesInParents)
+        else if (options.RefuseValuesInParents || !isNearest)
             operations.Parents.RefuseValues(container);
     }
 }

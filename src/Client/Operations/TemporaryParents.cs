@@ -77,9 +77,14 @@ internal sealed class TemporaryParents
                 Use(path.Parent, now)?.Creates += 1;
                 _parents.Remove(path);
                 if (path != kept && path.IsAtOrBelow(kept))
+                {
                     Use(path, now)?.Czxid = czxid;
+                }
                 else
+                {
                     Use(path, now)?.KeptCzxid = czxid;
+                    RefuseValues(new OwnedParent(path, czxid));
+                }
             }
             else if (error == ErrorCode.NodeExists)
             {
@@ -122,11 +127,19 @@ internal sealed class TemporaryParents
         lock (_gate)
         {
             if (refusesValues)
+            {
                 Track(entry, now);
-            else
-                _recentEntries.Enqueue(entry);
+                return;
+            }
+
+            _recentEntries.Enqueue(entry);
             if (_recentEntries.Count > MaxRecentEntries)
                 _recentEntries.Dequeue();
+
+            // Only the parents under the kept path are exempt.
+            int level = entry.Parent.Value.AsSpan().Count('/') - entry.Kept.Value.AsSpan().Count('/');
+            for (ZnodePath path = entry.Kept; level < entry.Created && !path.IsRoot; level++, path = path.Parent)
+                RefuseValues(new OwnedParent(path, entry.Czxid));
         }
     }
 
@@ -136,11 +149,7 @@ internal sealed class TemporaryParents
         lock (_gate)
         {
             for (; _parents.TryGetValue(parent, out Parent? known) && known is { IsOwn: true, RefusesValues: false }; parent = parent.Parent)
-            {
                 known.RefusesValues = _refusesValues = true;
-                if (known.KeptCzxid != 0)
-                    _leftToServer.Add(new(parent, known.KeptCzxid));
-            }
         }
     }
 

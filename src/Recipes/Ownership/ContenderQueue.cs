@@ -24,7 +24,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
     /// <summary>Whether the client refuses to store a value in the parents that it created.</summary>
-    public bool RefusesValuesInParents { get; init; }
+    public bool RefusesValuesInParents { get; init; } = true;
 
     /// <summary>The text that precedes the base name (such as <c>lock-</c>) in new znode names. Other client libraries ignore it.</summary>
     public string NamePrefix { get; init; } = "";

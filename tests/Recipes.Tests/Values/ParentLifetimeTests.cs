@@ -114,6 +114,51 @@ public sealed class ParentLifetimeTests : IAsyncLifetime
         Assert.Equal(1, (await _client.SetAsync("/tenants", "gold")).Version);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_parents_of_an_election_take_a_value_only_if_they_existed_before(bool existed)
+    {
+        if (existed)
+            await _client.CreateAsync("/svc");
+        await using (ILeaderLatch latch = _client.CreateLeaderLatch("/svc/leader"))
+        {
+            await latch.WaitForLeadershipAsync();
+
+            Exception? refusal = await Record.ExceptionAsync(() => _client.CreateOrSetAsync("/svc", "meta").AsTask());
+            Assert.Equal(existed ? null : typeof(InvalidOperationException), refusal?.GetType());
+            await Assert.ThrowsAsync<InvalidOperationException>(() => _client.SetAsync("/svc/leader", "meta").AsTask());
+        }
+
+        await ScanAsync();
+        Assert.Equal(existed ? "meta" : null, (await _client.TryGetAsync("/svc"))?.ReadText());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_value_is_refused_in_the_base_path_that_a_lock_created_and_in_its_parents(bool isSemaphore)
+    {
+        await _client.CreateAsync("/eu");
+        LockOptions options = new() { BasePath = "/eu/svc/locks" };
+        await using IAsyncDisposable held = isSemaphore
+            ? await _client.CreateSemaphore("/eu/svc/locks/a", 2, options).AcquireAsync()
+            : (IAsyncDisposable)await _client.CreateLock("/eu/svc/locks/a", options).AcquireAsync();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _client.SetAsync("/eu/svc", "meta").AsTask());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _client.SetAsync("/eu/svc/locks", "meta").AsTask());
+        Assert.Equal(1, (await _client.SetAsync("/eu", "meta")).Version);
+    }
+
+    [Fact]
+    public async Task A_recipe_that_writes_to_its_container_does_not_exempt_the_parents_above_it()
+    {
+        await _client.CreateAsync("/svc/assignment/a", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true, RefuseValuesInParents = false });
+
+        Assert.Equal(1, (await _client.SetAsync("/svc/assignment", "own")).Version);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _client.SetAsync("/svc", "meta").AsTask());
+    }
+
     [Fact]
     public async Task A_persistent_parent_of_an_ephemeral_znode_takes_a_value_even_where_a_container_was()
     {
