@@ -14,6 +14,25 @@ internal sealed class NewestLogFile(IDisk disk, StorageOptions options)
     /// <summary>Returns the first zxid of the recorded log, or null.</summary>
     public Zxid? TryRead() => DataFileName.TryParseLog(SmallFile.TryRead(disk, _path)?.Trim() ?? "", out Zxid first) ? first : null;
 
+    /// <summary>Returns the path of the recorded log if it is missing and nothing has replaced it, or else null.</summary>
+    public string? FindMissing()
+    {
+        // A member does not keep the record current.
+        if (new CommitRecordFile(disk, options).IsOfMember || TryRead() is not { } newest)
+            return null;
+
+        // A log in the wrong directory gets better advice from another check.
+        bool isPresent = ((string[])[options.LogFiles, options.SnapshotFiles]).Where(disk.Exists).SelectMany(disk.List).Any(file => IsAsNew(file.Name));
+
+        // A running server changes the record before it purges that log.
+        return isPresent || TryRead() != newest ? null : Path.Combine(options.LogFiles, DataFileName.Log(newest));
+
+        // A snapshot of a later epoch comes from a restore. Any other snapshot can be older than the end of that log.
+        bool IsAsNew(string name) => DataFileName.TryParseLog(name, out Zxid first)
+            ? first >= newest
+            : DataFileName.TryParseSnapshot(name, out Zxid last, out _) && last.Epoch > newest.Epoch;
+    }
+
     /// <summary>Records a later log. Its name is never shorter, so it overwrites the whole record.</summary>
     public void Advance(Zxid first)
     {

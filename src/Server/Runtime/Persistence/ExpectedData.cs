@@ -69,28 +69,16 @@ internal static class ExpectedData
         }
     }
 
-    /// <summary>Refuses the data of a standalone server whose newest log was deleted while a snapshot stayed.</summary>
+    /// <summary>Refuses the data of a standalone server whose newest log was deleted.</summary>
     /// <exception cref="DataDirectoryException">The message names the log.</exception>
     public static void RequireNewestLog(IDisk disk, StorageOptions storage)
     {
-        if (!HasRunHere(disk, storage) || IsPermitted(disk, storage) || new NewestLogFile(disk, storage).TryRead() is not { } newest)
-            return;
-
-        // A log in the wrong directory gets better advice from a later check.
-        if (!Holds(disk, storage.SnapshotFiles, DataFileName.LooksLikeSnapshot)
-            || Holds(disk, storage.LogFiles, IsAsNew) || Holds(disk, storage.SnapshotFiles, IsAsNew))
+        if (!IsPermitted(disk, storage) && new NewestLogFile(disk, storage).FindMissing() is { } log)
         {
-            return;
+            throw new DataDirectoryException(
+                $"The newest log, '{log}', is missing, so starting could lose acknowledged writes. "
+                + $"Check dataLogDir, restore the logs or a backup, or create the file '{PermissionIn(storage.DataDirectory)}' to accept the loss.");
         }
-
-        throw new DataDirectoryException(
-            $"The newest log, '{Path.Combine(storage.LogFiles, DataFileName.Log(newest))}', is missing, so starting could lose acknowledged writes. "
-            + $"Check dataLogDir, restore the logs or a backup, or create the file '{PermissionIn(storage.DataDirectory)}' to accept the loss.");
-
-        // A snapshot of a later epoch comes from a restore. Any other snapshot can be older than the end of that log.
-        bool IsAsNew(string name) => DataFileName.TryParseLog(name, out Zxid first)
-            ? first >= newest
-            : DataFileName.TryParseSnapshot(name, out Zxid last, out _) && last.Epoch > newest.Epoch;
     }
 
     /// <summary>Whether a server without data may start with an empty database.</summary>

@@ -67,10 +67,26 @@ public sealed class DeletedLogTests : IDisposable
     {
         Assert.False(await HasAsync("/a"));
         await WriteAsync("/a");
-        Array.ForEach([.. Logs(), .. Directory.GetFiles(Storage.SnapshotFiles, "snapshot.*")], File.Delete);
+        Array.ForEach(Directory.GetFiles(Storage.SnapshotFiles), File.Delete);
 
         Assert.False(await HasAsync("/a"));
         Assert.False(await HasAsync("/a"));
+    }
+
+    [Theory]
+    [InlineData("log.*")]
+    [InlineData("*.*")]
+    public async Task A_copy_without_the_lock_file_needs_the_newest_log_too(string lost)
+    {
+        await WriteAsync("/a");
+        string lockFile = Path.Combine(_options.DataDirectory, DataDirectoryLock.FileName);
+        File.Delete(lockFile);
+        Assert.True(await HasAsync("/a"));
+
+        string log = Assert.Single(Logs());
+        Array.ForEach([lockFile, .. Directory.GetFiles(Storage.SnapshotFiles, lost).Where(Path.HasExtension)], File.Delete);
+
+        await AssertRefusedAsync(log);
     }
 
     [Theory]

@@ -87,8 +87,9 @@ public sealed class LostLogTests : IDisposable
         await WriteAsync("/a");
         Directory.Delete(Log, recursive: true);
 
-        // Apache ZooKeeper writes no lock file.
+        // Apache ZooKeeper writes neither of these files.
         File.Delete(Path.Combine(Data, DataDirectoryLock.FileName));
+        File.Delete(Path.Combine(Data, "version-2", "newestLog"));
 
         Assert.False(await HasAsync("/a"));
     }

@@ -104,6 +104,13 @@ internal sealed class RetainedHistory
                 + $"the log directory, use the data directory of another member, or restore to {last} and accept the loss.");
         }
 
+        if (new NewestLogFile(_disk, _storage).FindMissing() is { } log)
+        {
+            throw Invalid(
+                $"The newest log, '{log}', is missing, so the history may lack acknowledged writes after {last}. Check the log directory, "
+                + $"or pass '--to {last}' to accept the loss.");
+        }
+
         return last;
     }
 
