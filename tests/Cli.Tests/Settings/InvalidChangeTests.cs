@@ -239,7 +239,7 @@ public sealed class InvalidChangeTests : IAsyncLifetime
         Assert.Equal("Mail:Port=25 Shop:Name=b Shop:Vat=20", await ValuesAsync());
     }
 
-    private static void Hurry(CoordinationConfigurationSource source) => (source.ConnectTimeout, source.Time) = (Hang.Limit, new PromptReports());
+    private static void Hurry(CoordinationConfigurationSource source) => (source.ConnectTimeout, source.Dependencies.Time) = (Hang.Limit, new PromptReports());
 
     private static void AddMissingRoot(ICoordinationBuilder builder) => builder.AddConfiguration("/runtime", static source =>
     {

@@ -60,7 +60,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         await WriteAsync("x", "0");
         var delay = TimeSpan.FromMilliseconds(250);
         var time = new ObservedTimeProvider();
-        IConfigurationRoot root = await BuildAsync(s => (s.ReloadDelay, s.Time) = (delay, time));
+        IConfigurationRoot root = await BuildAsync(s => (s.ReloadDelay, s.Dependencies.Time) = (delay, time));
         int reloads = 0;
         using IDisposable registration = ChangeToken.OnChange(root.GetReloadToken, () => Interlocked.Increment(ref reloads));
 
@@ -262,7 +262,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         ICoordinationClient own = await fixture.ConnectAsync();
         var time = new ObservedTimeProvider();
         IConfigurationRoot root = await BuildAsync(s =>
-            (s.Layout, s.ApplicationName, s.SharedClient, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
+            (s.Layout, s.ApplicationName, s.Dependencies.SharedClient, s.Dependencies.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
         await Task.Run(() => ((CoordinationConfigurationProvider)root.Providers.Single()).StartReporting("orders"));
 
         await ConfirmAsync(() => WriteAsync("application/x", "2"));
@@ -314,7 +314,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
             Root = Root,
             ReloadDelay = TimeSpan.FromMilliseconds(20),
             ConnectTimeout = Hang.Limit,
-            ClientFactory = _ => client,
+            Dependencies = { ClientFactory = _ => client },
         };
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());

@@ -106,7 +106,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
         };
         var time = new ObservedTimeProvider();
         CoordinationConfigurationSource source = Source(client);
-        (source.ConnectTimeout, source.Time) = (TimeSpan.FromSeconds(1), time);
+        (source.ConnectTimeout, source.Dependencies.Time) = (TimeSpan.FromSeconds(1), time);
         Task<string> failure = FailureAsync(source);
         await reading.Task.WaitAsync(Hang.Limit);
 
@@ -142,7 +142,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     private CoordinationConfigurationSource Source(FakeClient? client = null)
     {
         client ??= _fixture.NewClient();
-        return new() { Root = "/config", ConnectTimeout = Hang.Limit, ClientFactory = _ => client };
+        return new() { Root = "/config", ConnectTimeout = Hang.Limit, Dependencies = { ClientFactory = _ => client } };
     }
 
     private async Task WriteAsync(string path, string value) =>

@@ -134,7 +134,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
         await WriteAsync("/config/vat", "19");
         FakeClient refused = _fixture.NewClient();
         var time = new ObservedTimeProvider();
-        IConfigurationRoot root = await BuildAsync(s => (s.ClientFactory, s.ReloadDelay, s.Time) = (_ => refused, TimeSpan.Zero, time));
+        IConfigurationRoot root = await BuildAsync(s => (s.Dependencies.ClientFactory, s.ReloadDelay, s.Dependencies.Time) = (_ => refused, TimeSpan.Zero, time));
         var log = new FakeLogCollector();
         ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(log));
 
@@ -178,7 +178,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
             Root = "/config",
             ReloadDelay = TimeSpan.FromMilliseconds(20),
             ConnectTimeout = Hang.Limit,
-            ClientFactory = _ => client,
+            Dependencies = { ClientFactory = _ => client },
         };
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());

@@ -39,7 +39,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         // A directory blocks the rename on every system, as a reader does on Windows.
         Directory.CreateDirectory(FallbackFile);
         var time = new ObservedTimeProvider();
-        IConfigurationRoot root = await BuildAsync(source => (source.Time, source.ReportStatus) = (time, false));
+        IConfigurationRoot root = await BuildAsync(source => (source.Dependencies.Time, source.ReportStatus) = (time, false));
         ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(_log));
         time.Advance(TimeSpan.FromSeconds(1));
         Directory.Delete(FallbackFile);
@@ -171,7 +171,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
             ReloadDelay = TimeSpan.FromMilliseconds(5),
             ConnectTimeout = Hang.Limit,
             FallbackFile = FallbackFile,
-            ClientFactory = _ => client,
+            Dependencies = { ClientFactory = _ => client },
         };
         configure?.Invoke(source);
         IConfigurationRoot root = await Task.Run(() => new ConfigurationBuilder().Add(source).Build());

@@ -200,7 +200,7 @@ public sealed class RolloutTests : HostFixture
         await WriteAsync("/config/a", "0");
         await Writer.CreateAsync("/:config-status", default, new() { Acl = Acl.ReadOnly });
         var time = new ObservedTimeProvider();
-        using IHost host = BuildHost(configure: source => (source.Time, source.ReloadDelay) = (time, TimeSpan.Zero));
+        using IHost host = BuildHost(configure: source => (source.Dependencies.Time, source.ReloadDelay) = (time, TimeSpan.Zero));
 
         foreach (string value in (string[])["1", "2"])
         {
@@ -248,8 +248,7 @@ public sealed class RolloutTests : HostFixture
         {
             builder.Add(new CoordinationConfigurationSource
             {
-                SharedClient = Writer,
-                Time = time,
+                Dependencies = { SharedClient = Writer, Time = time },
                 ReloadDelay = TimeSpan.Zero,
                 ConnectTimeout = Hang.Limit,
             });

@@ -17,7 +17,7 @@ public sealed class WholeChangeTests : HostFixture
         await WriteKeysAsync();
         var time = new ObservedTimeProvider();
         TimeSpan delay = default;
-        using IHost host = BuildHost(configure: source => (source.Time, delay) = (time, source.ReloadDelay));
+        using IHost host = BuildHost(configure: source => (source.Dependencies.Time, delay) = (time, source.ReloadDelay));
         Assert.InRange(delay.TotalMilliseconds, 1, 25);
 
         await Writer.DeleteAsync("/config/a");
@@ -34,7 +34,7 @@ public sealed class WholeChangeTests : HostFixture
     {
         await WriteKeysAsync();
         using IHost host = BuildHost(configure: source =>
-            (source.FallbackFile, source.Optional, source.Time) = (Fallback, optional, new ObservedTimeProvider()));
+            (source.FallbackFile, source.Optional, source.Dependencies.Time) = (Fallback, optional, new ObservedTimeProvider()));
         IConfigurationRoot configuration = ConfigurationOf(host);
 
         foreach (string path in Keys.Select(static key => $"/config/{key}").Append("/config"))
@@ -64,7 +64,7 @@ public sealed class WholeChangeTests : HostFixture
     {
         await WriteKeysAsync();
         var time = new ObservedTimeProvider();
-        using IHost host = BuildHost(configure: source => source.Time = time);
+        using IHost host = BuildHost(configure: source => source.Dependencies.Time = time);
         await Writer.DeleteAsync("/config/a");
         ConfigurationOf(host).Reload();
         if (isFollowedByWrite)

@@ -42,6 +42,7 @@ public sealed class BackgroundFailureTests : IAsyncLifetime
     public async Task Recipes_that_are_denied_access_degrade_health_with_their_paths_until_a_grant()
     {
         // The application will only be a follower, which must count as recovered too.
+        await _admin.CreateAsync("/leader");
         await using ILeaderLatch other = _admin.CreateLeaderLatch("/leader");
         await using LeaderTerm term = await other.WaitForLeadershipAsync();
         string[] paths = ["/leader", "/services/shop", "/scheduled-jobs/report", "/cache", "/value", "/work/members"];

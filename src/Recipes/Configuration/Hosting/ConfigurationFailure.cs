@@ -12,7 +12,7 @@ internal static class ConfigurationFailure
         string what = $"{TimeoutText.After(timeout)} {(hasConnected ? "reading from" : "connecting to")} '{source.ConnectionString}'.";
         if (!hasConnected && client?.ConnectionProblem is { Length: > 0 } problem)
             what += $" {problem}";
-        if (PoolStarvation.Describe(source.Time) is { } starvation)
+        if (PoolStarvation.Describe(source.Dependencies.Time) is { } starvation)
             what += $" {starvation}";
         else if (hasConnected && last is not (null or TimeoutException))
             what += $" The last attempt failed: {Cause(source, last)}";

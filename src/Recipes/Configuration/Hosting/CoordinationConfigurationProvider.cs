@@ -157,11 +157,11 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
 
     private void Start()
     {
-        if (Policy is { Client: null, Tool: null } && Source.ClientFactory is null)
+        if (Policy is { Client: null, Tool: null } && Source.Dependencies.ClientFactory is null)
             ConfigurationClient.CheckSettings(Source);
 
         ConfigurationRules rules = new(Settings.Root, Source.Optional, Policy.Root == RootRule.Required, Source.ValidationError);
-        ConfigurationLoader loader = Open(Policy, rules, () => (Source.ClientFactory ?? ConfigurationClient.Create)(Source));
+        ConfigurationLoader loader = Open(Policy, rules, () => (Source.Dependencies.ClientFactory ?? ConfigurationClient.Create)(Source));
         Exception? unanswered = Policy.Offline ?? AskServer(loader);
 
         // A tool works with the values that it was told about.
@@ -203,7 +203,7 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
         ConfigurationLog.LogStarted(Log.Logger, Source.Root, hasFile ? "with the last known values" : "without values", cause);
         if (Policy.Tool is { } tool)
         {
-            Source.Print($"Warning: {tool.Name} did not get the stored configuration under {Source.Root}, and uses "
+            Source.Dependencies.Print($"Warning: {tool.Name} did not get the stored configuration under {Source.Root}, and uses "
                 + $"{(hasFile ? $"the fallback file '{Policy.Fallback?.Path}'" : "only the local settings")}. {cause}");
         }
     }

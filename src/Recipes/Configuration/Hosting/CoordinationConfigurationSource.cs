@@ -118,25 +118,13 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>Gets or sets the SASL options of the source's client.</summary>
     public SaslOptions Sasl { get; set; } = new();
 
-    /// <summary>Creates the client. Only tests set this property.</summary>
-    internal Func<CoordinationConfigurationSource, ICoordinationClient>? ClientFactory { get; set; }
-
-    /// <summary>A client to use in place of the source's own. Only tests set this property.</summary>
-    internal ICoordinationClient? SharedClient { get; set; }
-
-    /// <summary>Receives messages that the user must see when the application's log is not shown.</summary>
-    internal Action<string> Print { get; set; } = static line => Console.Error.WriteLine(line);
+    internal SourceDependencies Dependencies { get; } = new();
 
     /// <summary>Is set if the source uses a host's client.</summary>
     internal HostedSource? Hosted { get; set; }
 
     /// <summary>The host that checks the values. Null until one has chosen the values to start with.</summary>
     internal HostConfiguration? Host { get; set; }
-
-    /// <summary>
-    /// The clock for timeouts and delays. The host's clock is not used, because a test's frozen clock would stop every reload.
-    /// </summary>
-    internal TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
@@ -156,7 +144,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     internal SourceSettings ToSettings()
     {
         ZnodePath[] subtrees = ConfigurationRoots.PathsOf(this);
-        return new(Root, subtrees, Layout, ReloadOnChange, ReloadDelay, Time, IsSecret);
+        return new(Root, subtrees, Layout, ReloadOnChange, ReloadDelay, Dependencies.Time, IsSecret);
     }
 
     /// <summary>Returns a path as a client without the chroot sees it.</summary>

@@ -53,7 +53,7 @@ internal sealed record ImmediateLoad(ConfigurationValues Values, ConnectionSetti
         catch (Exception e)
         {
             // The application can fail for lack of a value before it reaches Build().
-            source.Print($"Warning: The stored configuration under {source.Root} is not available before Build(). {e.Message}");
+            source.Dependencies.Print($"Warning: The stored configuration under {source.Root} is not available before Build(). {e.Message}");
             return new(ConfigurationValues.Empty, policy?.Connection, e, Unanswered: null);
         }
         finally

@@ -54,7 +54,7 @@ internal sealed record StartPolicy : SourceAccess
     /// <summary>The policy of a source that was added to a configuration builder.</summary>
     public static StartPolicy WithoutHost(CoordinationConfigurationSource source, IConfigurationBuilder builder) => new()
     {
-        Client = source.SharedClient,
+        Client = source.Dependencies.SharedClient,
         Fallback = source.FallbackFile is null ? null : LocateFallback(source, (builder as IConfiguration)?["environment"]
             ?? Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Production"),
     };

@@ -409,7 +409,7 @@ public sealed class ApplicationCodeTests : HostFixture
 
     private IHost Build(Action<OptionsBuilder<Prices>> add, TimeProvider? time) => BuildHost(
         builder => add(builder.Services.AddOptions<Prices>().BindConfiguration("Prices").ValidateDataAnnotations()),
-        source => (source.FallbackFile, source.ReloadDelay, source.Time) = (Fallback, TimeSpan.Zero, time ?? TimeProvider.System));
+        source => (source.FallbackFile, source.ReloadDelay, source.Dependencies.Time) = (Fallback, TimeSpan.Zero, time ?? TimeProvider.System));
 
     public sealed class Prices
     {

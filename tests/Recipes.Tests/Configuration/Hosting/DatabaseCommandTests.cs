@@ -107,6 +107,6 @@ public sealed class DatabaseCommandTests : HostFixture
     private HostApplicationBuilder Builder(string address, Action<CoordinationConfigurationSource> configure)
     {
         BuildTool.Simulated.Value = BuildTool.EntityFrameworkWith(["database", "update"]);
-        return NewBuilder(address, "/config", configure: configure + (source => source.Print = _printed.Add));
+        return NewBuilder(address, "/config", configure: configure + (source => source.Dependencies.Print = _printed.Add));
     }
 }

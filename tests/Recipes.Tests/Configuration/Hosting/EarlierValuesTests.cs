@@ -195,7 +195,7 @@ public sealed class EarlierValuesTests : HostFixture
             static builder => builder.Services
                 .AddOptions<Shop>("mail").BindConfiguration("Mail").Validate(static shop => shop.Vat < 100).ValidateOnStart().Services
                 .AddOptions<Shop>("library").ValidateOnStart(),
-            source => (source.FallbackFile, source.Layout, source.ReloadDelay, source.Time) = (Fallback, ConfigurationLayout.JsonDocument, TimeSpan.Zero, _time));
+            source => (source.FallbackFile, source.Layout, source.ReloadDelay, source.Dependencies.Time) = (Fallback, ConfigurationLayout.JsonDocument, TimeSpan.Zero, _time));
         IOptionsFactory<Shop> factory = host.Services.GetRequiredService<IOptionsFactory<Shop>>();
 
         factory.Create("mail");
@@ -243,7 +243,7 @@ public sealed class EarlierValuesTests : HostFixture
     private IHost Build(Action<OptionsBuilder<Shop>>? add)
     {
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config", configure: source =>
-            (source.FallbackFile, source.Layout, source.ReloadDelay, source.Time) = (Fallback, ConfigurationLayout.JsonDocument, TimeSpan.Zero, _time));
+            (source.FallbackFile, source.Layout, source.ReloadDelay, source.Dependencies.Time) = (Fallback, ConfigurationLayout.JsonDocument, TimeSpan.Zero, _time));
         builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
         OptionsBuilder<Shop> options = builder.Services.AddOptions<Shop>().BindConfiguration("Shop").ValidateDataAnnotations();
         add?.Invoke(options);

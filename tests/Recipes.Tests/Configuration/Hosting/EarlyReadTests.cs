@@ -211,5 +211,5 @@ public sealed class EarlyReadTests : HostFixture
     }
 
     private HostApplicationBuilder Builder(string address) =>
-        NewBuilder(address, "/config", configure: source => (_source = source).Print = static _ => { });
+        NewBuilder(address, "/config", configure: source => (_source = source).Dependencies.Print = static _ => { });
 }

@@ -173,7 +173,7 @@ public sealed class JsonFileComparisonTests : HostFixture
         HostApplicationBuilder builder = NewBuilder(_link.ConnectionString, "/config", static builder => builder.AddLiveOptions<Live>("Live"), source =>
         {
             (source.FallbackFile, source.Layout, source.ReloadDelay, source.ReportStatus) = (Fallback, ConfigurationLayout.JsonDocument, TimeSpan.Zero, false);
-            (source.Time, source.ConnectTimeout) = _isOffline ? (TimeProvider.System, TimeSpan.FromMilliseconds(1)) : (_time, Hang.Limit);
+            (source.Dependencies.Time, source.ConnectTimeout) = _isOffline ? (TimeProvider.System, TimeSpan.FromMilliseconds(1)) : (_time, Hang.Limit);
         });
         builder.Logging.AddConfiguration(builder.Configuration.GetSection("Logging"));
         _ours = WithOptions(builder).Build();

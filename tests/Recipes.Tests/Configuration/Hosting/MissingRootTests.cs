@@ -119,7 +119,7 @@ public sealed class MissingRootTests : HostFixture
     public void Dotnet_ef_needs_the_root_only_to_change_the_database_of_an_application_that_needs_it(string command, string environment, bool builds)
     {
         BuildTool.Simulated.Value = BuildTool.EntityFrameworkWith(command.Split(' '));
-        HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config", configure: static source => source.Print = static _ => { });
+        HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config", configure: static source => source.Dependencies.Print = static _ => { });
         builder.Environment.EnvironmentName = environment;
 
         Assert.Equal(builds, Record.Exception(() => builder.Build().Dispose()) is null);

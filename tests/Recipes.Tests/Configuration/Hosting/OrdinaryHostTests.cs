@@ -138,7 +138,7 @@ public sealed class OrdinaryHostTests : HostFixture
         await client.CreateAsync("/config/a", "1"u8.ToArray(), new() { CreateParents = true });
         FailOnce(client, isThrottled ? new CoordinationException(ErrorCode.ThrottledOp, "Throttled.") : new BrokenCircuitException());
 
-        Assert.Equal("1", (await BuildAsync(source => source.ClientFactory = _ => client))["a"]);
+        Assert.Equal("1", (await BuildAsync(source => source.Dependencies.ClientFactory = _ => client))["a"]);
     }
 
     [Theory]
@@ -151,7 +151,7 @@ public sealed class OrdinaryHostTests : HostFixture
         FakeClient client = fixture.NewClient();
         await client.CreateAsync("/config/a", "1"u8.ToArray(), new() { CreateParents = true });
         var time = new ObservedTimeProvider();
-        IConfigurationRoot configuration = await BuildAsync(source => (source.ClientFactory, source.Time) = (_ => client, time));
+        IConfigurationRoot configuration = await BuildAsync(source => (source.Dependencies.ClientFactory, source.Dependencies.Time) = (_ => client, time));
         FailOnce(client, (Exception)Activator.CreateInstance(type, "Other")!);
 
         await fixture.NewClient().SetAsync("/config/a", "2"u8.ToArray());

@@ -166,7 +166,7 @@ public sealed class RolloutTruthTests : HostFixture
             .AddConfiguration("/config", source =>
             {
                 (source.FallbackFile, source.ReportStatus) = (Fallback, reports);
-                (source.Time, source.ReloadDelay, source.ConnectTimeout) = (_time, TimeSpan.Zero, Hang.Limit);
+                (source.Dependencies.Time, source.ReloadDelay, source.ConnectTimeout) = (_time, TimeSpan.Zero, Hang.Limit);
             })
             .AddLiveOptions<Live>("Live");
         builder.Services.AddOptions<Plain>().BindConfiguration("Plain").ValidateDataAnnotations().ValidateOnStart();

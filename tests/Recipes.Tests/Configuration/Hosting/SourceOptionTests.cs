@@ -128,7 +128,7 @@ public sealed class SourceOptionTests : HostFixture
             if (cause == "Timed out")
                 source.ConnectTimeout = TimeSpan.FromMilliseconds(50);
             else if (cause == "does not exist")
-                source.Time = new ObservedTimeProvider();
+                source.Dependencies.Time = new ObservedTimeProvider();
         });
         builder.Services.AddCoordination(options =>
         {
@@ -144,7 +144,7 @@ public sealed class SourceOptionTests : HostFixture
     }
 
     private HostApplicationBuilder Builder(Action<CoordinationConfigurationSource> configure) =>
-        NewBuilder(Server.ConnectionString, "/config", configure: configure + (source => source.Print = _printed.Add));
+        NewBuilder(Server.ConnectionString, "/config", configure: configure + (source => source.Dependencies.Print = _printed.Add));
 
     public sealed class Database
     {

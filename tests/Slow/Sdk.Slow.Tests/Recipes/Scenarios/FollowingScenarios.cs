@@ -108,7 +108,7 @@ internal sealed class ConfigurationScenario : Scenario
             Root = $"{context.Root}/settings",
             ReloadDelay = TimeSpan.FromMilliseconds(1),
             ConnectTimeout = Hang.Limit,
-            ClientFactory = _ => context.Client,
+            Dependencies = { ClientFactory = _ => context.Client },
         };
         IConfigurationRoot settings = await OnOwnThreadAsync(() => new ConfigurationBuilder().Add(source).Build());
         _settings = settings;
