@@ -54,7 +54,7 @@ internal sealed class ClientProcess : IDisposable
     }
 
     /// <summary>Runs one workload. Opening and closing the sessions is not measured.</summary>
-    /// <param name="work"><c>lock</c>, <c>release</c>, <c>get</c> or <c>queue</c>.</param>
+    /// <param name="work"><c>lock</c>, <c>release</c>, <c>get</c>, <c>queue</c> or <c>worker</c>.</param>
     /// <param name="count">The number of lock contenders, of requests in flight or of queued items.</param>
     public ClientSample Drive(string work, IPEndPoint server, int count, TimeSpan duration)
     {

@@ -18,7 +18,7 @@ internal sealed record ClientMetric(string MetricName, Func<ClientSample, double
 /// <summary>A workload that both clients run against one of the servers.</summary>
 /// <param name="Name">The name in the results.</param>
 /// <param name="Order">
-/// <c>lock</c>, <c>release</c>, <c>get</c> or <c>queue</c>. With <c>release</c>, the .NET client does not wait for the server to confirm the release. The
+/// <c>lock</c>, <c>release</c>, <c>get</c>, <c>queue</c> or <c>worker</c>. With <c>release</c>, the .NET client does not wait for the server to confirm the release. The
 /// Java client always waits.
 /// </param>
 /// <param name="Count">The number of contenders, each with its own session, of requests in flight on one connection, or of queued items.</param>
@@ -43,10 +43,13 @@ internal sealed record ClientWorkload(string Name, string Order, int Count, bool
         new("get, one connection, 100 in flight, Coordination server", "get", InFlight, OnApache: false,
             new("requests/CPU second", static sample => 1e6 / sample.Cpu, TargetKind.AtLeastTimesApache, 3),
             new("allocated bytes/get", static sample => sample.Allocated, TargetKind.AtMost, 500)),
+        new("queue, one consumer, 1,000 items, Coordination server", "queue", Backlog / 10, OnApache: false, ClientMetric.Throughput(2)),
+        new("queue, hosted JSON worker, 1,000 items, Coordination server", "worker", Backlog / 10, OnApache: false, ClientMetric.Throughput(2)),
+        new("queue, hosted JSON worker, 10,000 items, Coordination server", "worker", Backlog, OnApache: false, ClientMetric.Throughput(2)),
         new("queue, one consumer, 10,000 items, Coordination server", "queue", Backlog, OnApache: false, ClientMetric.Throughput(2)),
         new("queue, one consumer, 10,000 items, Apache server", "queue", Backlog, OnApache: true, ClientMetric.Throughput(2)),
     ];
 
     /// <summary>The same workload for a warm-up or a quick run. A queue's sample lasts until its items are gone, so it gets fewer.</summary>
-    public ClientWorkload Brief => Order == "queue" ? this with { Count = Count / 50 } : this;
+    public ClientWorkload Brief => Order is "queue" or "worker" ? this with { Count = Count / 50 } : this;
 }

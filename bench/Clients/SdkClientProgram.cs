@@ -3,6 +3,8 @@ using System.Globalization;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Bench.Clients;
 
@@ -26,6 +28,7 @@ internal static class SdkClientProgram
             {
                 "get" => GetAsync(order[1], count, duration),
                 "queue" => DrainAsync(order[1], count),
+                "worker" => DrainWithWorkerAsync(order[1], count),
                 _ => LockAsync(order[1], count, duration, waitsForRelease: order[0] == "lock"),
             });
             Console.WriteLine("closed");
@@ -130,6 +133,28 @@ internal static class SdkClientProgram
             throw new InvalidOperationException($"{QueuePath} still has items.");
     }
 
+    /// <summary>The same measurement through a host, whose start is included.</summary>
+    private static async Task DrainWithWorkerAsync(string address, int items)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        var countdown = new Countdown(items + 1);
+        builder.Services.AddSingleton(countdown).AddCoordination(address).AddQueues(QueuePath.Parent.Value).AddQueueWorker<Mail, MailHandler>(QueuePath.Name);
+        using IHost host = builder.Build();
+        IQueueProvider queues = host.Services.GetRequiredService<IQueueProvider>();
+        JsonQueue<Mail> queue = queues.CreateQueue<Mail>(QueuePath.Name);
+        await Parallel.ForAsync(
+            0, items + 1, new ParallelOptions { MaxDegreeOfParallelism = 100 }, (i, token) => queue.PutAsync(new(i, new('x', ValueSize - 20)), token));
+        await ReadyAsync();
+
+        long allocated = GC.GetTotalAllocatedBytes(precise: true);
+        long began = Stopwatch.GetTimestamp();
+        await host.StartAsync();
+        await ReportAsync(items, Stopwatch.GetElapsedTime(began, await countdown.Ended), p99: 0, GC.GetTotalAllocatedBytes(precise: true) - allocated);
+        await host.StopAsync();
+        if (await queues.CreateQueue(QueuePath.Name).CountAsync() != 0)
+            throw new InvalidOperationException($"{QueuePath} still has items.");
+    }
+
     private static async Task ReadyAsync()
     {
         Console.WriteLine("ready");
@@ -140,5 +165,30 @@ internal static class SdkClientProgram
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{operations} {(long)elapsed.TotalNanoseconds} {p99} {allocated}"));
         await Console.In.ReadLineAsync();
+    }
+
+    private sealed record Mail(int Id, string Text);
+
+    private sealed class Countdown(int left)
+    {
+        private readonly TaskCompletionSource<long> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>The timestamp of the last signal.</summary>
+        public Task<long> Ended => _ended.Task;
+
+        public void Signal()
+        {
+            if (--left == 0)
+                _ended.SetResult(Stopwatch.GetTimestamp());
+        }
+    }
+
+    private sealed class MailHandler(Countdown countdown) : IQueueHandler<Mail>
+    {
+        public Task HandleAsync(QueueMessage<Mail> message, CancellationToken cancellationToken)
+        {
+            countdown.Signal();
+            return Task.CompletedTask;
+        }
     }
 }

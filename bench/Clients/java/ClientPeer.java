@@ -41,7 +41,7 @@ public final class ClientPeer {
             long nanoseconds = (long) (Double.parseDouble(order[3]) * 1e9);
             switch (order[0]) {
                 case "get" -> get(order[1], count, nanoseconds);
-                case "queue" -> drain(order[1], count);
+                case "queue", "worker" -> drain(order[1], count);
                 default -> lock(order[1], count, nanoseconds);
             }
             tell("closed");

@@ -39,7 +39,9 @@ internal static class WorkChecks
         foreach (QueueStatus queue in await new QueueSurvey(client).ReadAsync(tree.Queues, failingOnly: true, cancellationToken))
         {
             if (QueueFindings.Check(queue) is { } failing)
-                findings.Add(ForDoctor(failing) with { Advice = "See 'coordination queues' and the consumers' logs. Fix the cause, or delete the item." });
+                findings.Add(ForDoctor(failing) with { Advice = "See 'coordination queues' and the consumers' logs. Fix the cause and retry the item, or delete it." });
+            findings.AddRange(QueueFindings.OtherKinds(queue)
+                .Select(static left => ForDoctor(left) with { Advice = "Set the queue's Kind to the same value in every producer and consumer." }));
             if (QueueFindings.Gap(queue) is { } gap)
                 findings.Add(new(Severity.Note, "skipped", gap, "See 'coordination queues'."));
         }

@@ -22,13 +22,13 @@ internal abstract class QueueItemCommand : CliCommand
     public sealed override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         ZnodePath path = call.ResolvePath(call.Get(_item));
-        if (!QueueSearch.IsItem(path.Name))
-            throw CliException.Usage($"{path} is not the path of a queue item. To list the items of a queue, run 'coordination ls QUEUE'.");
+        if (Violation(call, path) is { } violation)
+            throw CliException.Usage(violation);
 
         var actions = new QueueActions(_group.QueuesFor(call, await call.ConnectAsync(cancellationToken)));
         try
         {
-            await RunAsync(call, actions, await actions.FindAsync(path, czxid: null, cancellationToken), cancellationToken);
+            await RunAsync(call, actions, path, cancellationToken);
             return ExitCodes.Success;
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.NoNode)
@@ -36,6 +36,12 @@ internal abstract class QueueItemCommand : CliCommand
             throw new CliException(ExitCodes.NotFound, await MissingPath.AddOwnersAsync(call, e.Message, path, cancellationToken), e);
         }
     }
+
+    protected virtual string? Violation(Invocation call, ZnodePath path) =>
+        QueueSearch.IsItem(path.Name) ? null : $"{path} is not the path of a queue item. To list the items of a queue, run 'coordination ls QUEUE'.";
+
+    protected virtual async Task RunAsync(Invocation call, QueueActions actions, ZnodePath path, CancellationToken cancellationToken) =>
+        await RunAsync(call, actions, await actions.FindAsync(path, czxid: null, cancellationToken), cancellationToken);
 
     protected abstract Task RunAsync(Invocation call, QueueActions actions, QueueItemStatus item, CancellationToken cancellationToken);
 }
@@ -63,8 +69,28 @@ internal sealed class QueueGetCommand(QueuesCommand group) : QueueItemCommand(gr
     }
 }
 
-internal sealed class QueueRetryCommand(QueuesCommand group) : QueueItemCommand(group, "retry", "End the delay of a failing item.")
+internal sealed class QueueRetryCommand : QueueItemCommand
 {
+    private readonly Option<bool> _parked = ZnodeOptions.Flag("--parked", "Retry all parked items. Pass the queue's path in place of an item's.");
+
+    public QueueRetryCommand(QueuesCommand group)
+        : base(group, "retry", "End the delay of a failing item, or give a parked one fresh attempts.") => Add(_parked);
+
+    protected override string? Violation(Invocation call, ZnodePath path) => !call.Get(_parked) ? base.Violation(call, path)
+        : QueueSearch.IsItem(path.Name) ? $"--parked needs the path of a queue, such as {path.Parent}." : null;
+
+    protected override async Task RunAsync(Invocation call, QueueActions actions, ZnodePath path, CancellationToken cancellationToken)
+    {
+        if (!call.Get(_parked))
+        {
+            await base.RunAsync(call, actions, path, cancellationToken);
+            return;
+        }
+
+        int count = await actions.RetryParkedAsync(path, cancellationToken);
+        call.Output.Result(new { Path = path, Retried = count }, $"Requested a retry of {Formats.Count(count, "parked item")} of {path}.");
+    }
+
     protected override async Task RunAsync(Invocation call, QueueActions actions, QueueItemStatus item, CancellationToken cancellationToken) =>
         call.Output.Result(new { item.Path, item.Consumer }, await actions.RetryAsync(item, cancellationToken));
 }

@@ -35,6 +35,7 @@ internal sealed class QueuesCommand : ScanCommand
         Created = Time(item.Created),
         item.Consumer,
         item.Attempts,
+        Parked = item.IsParked,
         Crashes = item.Record?.Crashes ?? 0,
         ExceptionType = item.Record?.Exception,
         FirstAttempt = Time(item.FirstAttempt),
@@ -43,7 +44,7 @@ internal sealed class QueuesCommand : ScanCommand
 
     public static string Describe(QueueItemStatus item) => $"{item.Path}: "
         + (item.Consumer is { } consumer ? $"in work on {consumer}"
-            : item.DelayedUntil > DateTimeOffset.UtcNow ? $"delayed until {Time(item.DelayedUntil)}" : "waiting")
+            : item.IsParked ? "parked" : item.DelayedUntil > DateTimeOffset.UtcNow ? $"delayed until {Time(item.DelayedUntil)}" : "waiting")
         + (item.Attempts > 0 ? $", {QueueFindings.Attempts(item)}" : "");
 
     public override QueueSurvey QueuesFor(Invocation call, ICoordinationClient client) =>
@@ -60,7 +61,11 @@ internal sealed class QueuesCommand : ScanCommand
         QueueStatus[] queues = [.. report.Queues.Where(static queue => queue.Problem is null)];
         return new(queues.Select(Json), ["Queue", "Depth", "Oldest", "In work", "Failing"], [.. queues.Select(Row)])
         {
-            Text = [.. queues.Where(static queue => queue.Failing.Count > 0).SelectMany(FailingLines)],
+            Text =
+            [
+                .. queues.Where(static queue => queue.Handlers.Count > 0).Select(static queue => $"{queue.Path} is in work by {string.Join(", ", queue.Handlers)}."),
+                .. queues.Where(static queue => queue.Failing.Count > 0).SelectMany(FailingLines),
+            ],
             NotListed = QueueSearch.NotListed,
         };
     }
@@ -85,6 +90,7 @@ internal sealed class QueuesCommand : ScanCommand
         Depth = queue.Names.Count,
         Oldest = Time(queue.Oldest),
         InWork = queue.InWork.Select(name => queue.Path / name),
+        queue.Handlers,
         Failing = queue.Failing.Select(Json),
         queue.Unchecked,
     };

@@ -40,7 +40,7 @@ const content = (path, item, reply) => !item.path ? empty('No such item', 'It ha
                 ?? h('p', { class: 'muted' }, 'The dashboard has no permission to read this item.')));
 
 const state = (item, now) => [
-    item.attempts > 0 && [badge('Failing', `dot ${item.keepsFailing ? 'bad' : 'warn'}`), ' '],
+    item.attempts > 0 && [badge(item.isParked ? 'Parked' : 'Failing', `dot ${item.keepsFailing ? 'bad' : 'warn'}`), ' '],
     item.consumer != null ? [badge('In work', 'dot info'), ' ', processLabel({ identity: item.consumer })]
         : item.delayedUntil > now ? muted(`next attempt in ${duration(item.delayedUntil - now)}`)
         : item.attempts === 0 && badge('Waiting', 'dot'),
@@ -67,7 +67,7 @@ async function send(action, { path, created }, force) {
 }
 
 const confirmRetry = item => ask(item.path, 'Retry', 'Retry item',
-    `This ends the item's delay.${item.crashes > 0 ? ' Earlier attempts ended in a crash, and this one can too.' : ''}`, () => send('retry', item));
+    `${item.isParked ? 'This gives the item fresh attempts.' : "This ends the item's delay."}${item.crashes > 0 ? ' Earlier attempts ended in a crash, and this one can too.' : ''}`, () => send('retry', item));
 
 const confirmDelete = item => ask(item.path, 'Delete', item.consumer == null ? 'Delete item' : 'Delete item in work',
     text(item.warning, 1000), () => send('delete', item, item.consumer != null));

@@ -114,7 +114,7 @@ internal sealed class HealthChecks(
         List<QueueStatus> all = await applications.Queues.ReadAsync(scan.Items, failingOnly: true, cancellationToken);
         string summary = $"{Count(all.Count, "queue")}, {Count(all.Sum(static queue => queue.Failing.Count), "failing item")}";
         string? gap = Gaps(scan) ?? all.Select(QueueFindings.Gap).OfType<string>().FirstOrDefault();
-        return new(summary, [.. all.Select(QueueFindings.Check).OfType<Finding>()], scan.IsComplete, gap);
+        return new(summary, [.. all.Select(QueueFindings.Check).OfType<Finding>(), .. all.SelectMany(QueueFindings.OtherKinds)], scan.IsComplete, gap);
     }
 
     public async Task<AreaHealth?> ConfigurationAsync(ZnodePath root, CancellationToken cancellationToken) =>

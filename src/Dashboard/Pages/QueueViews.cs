@@ -50,6 +50,7 @@ internal sealed class QueueViews(ApplicationScans applications)
         ["crashes"] = item.Record?.Crashes ?? 0,
         ["exception"] = item.Record?.Exception,
         ["keepsFailing"] = item.KeepsFailing,
+        ["isParked"] = item.IsParked,
         ["delayedUntil"] = item.DelayedUntil?.ToUnixTimeMilliseconds(),
         ["warning"] = QueueActions.DeleteWarning(item),
     };

@@ -16,11 +16,14 @@ public enum LockWorkKind
     /// An HTTP request whose own code took the lock, in an application with <c>Coordination.AspNetCore</c>. It may hold the lock for any time.
     /// </summary>
     Handler,
+
+    /// <summary>The handler of a queue worker.</summary>
+    QueueItem,
 }
 
 /// <summary>Describes what a holder or waiter needs its lock for.</summary>
 /// <param name="Kind">The kind of work.</param>
-/// <param name="Name">The HTTP method and the route template, or the name of the job.</param>
+/// <param name="Name">The HTTP method and the route template, the name of the job, or the type of the queue's handler.</param>
 public sealed record LockWork(LockWorkKind Kind, string Name)
 {
     /// <summary>Gets how long a request waits for the lock at most, or <see langword="null"/> if no limit is recorded.</summary>
@@ -31,5 +34,10 @@ public sealed record LockWork(LockWorkKind Kind, string Name)
 
     /// <summary>Describes the work, as in <c>POST /orders/{id}</c> or <c>job report</c>.</summary>
     /// <returns>The description.</returns>
-    public override string ToString() => Kind == LockWorkKind.Job ? $"job {Name}" : Name;
+    public override string ToString() => Kind switch
+    {
+        LockWorkKind.Job => $"job {Name}",
+        LockWorkKind.QueueItem => $"queue handler {Name}",
+        _ => Name,
+    };
 }

@@ -15,6 +15,7 @@ internal sealed class WorkMarker(LockWorkKind kind, string name)
     private const string StreamPrefix = "_c_stream=";
     private const string HandlerPrefix = "_c_handler=";
     private const string JobPrefix = "_c_job=";
+    private const string QueuePrefix = "_c_queue=";
     private const string TimeoutField = ";timeout=";
     private const string LimitField = ";limit=";
 
@@ -77,6 +78,7 @@ internal sealed class WorkMarker(LockWorkKind kind, string name)
         LockWorkKind.Request => RequestPrefix,
         LockWorkKind.Stream => StreamPrefix,
         LockWorkKind.Handler => HandlerPrefix,
+        LockWorkKind.QueueItem => QueuePrefix,
         _ => JobPrefix,
     };
 

@@ -150,7 +150,7 @@ public static class CoordinationJobsBuilderExtensions
         });
         builder.Services.TryAddKeyedSingleton(key, (services, _) => NewManager(services, key));
         builder.Services.AddHostedService<JobSettingsReporter>();
-        builder.Services.AddHostedService<JobHost>();
+        builder.Services.AddHostedService<WorkHost<JobRunner>>();
         return builder;
     }
 

@@ -51,8 +51,17 @@ public static class CoordinationProvidersBuilderExtensions
     /// <param name="basePath">The parent path of queues that are created by name.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The path is not a valid znode path.</exception>
-    public static ICoordinationBuilder AddQueues(this ICoordinationBuilder builder, string basePath = "/queues") =>
-        builder.AddProvider<IQueueProvider>(basePath, static (context, path) => new QueueProvider(context, path));
+    public static ICoordinationBuilder AddQueues(this ICoordinationBuilder builder, string basePath = "/queues")
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        foreach (DefaultQueues implied in builder.Services.Where(static service => service.ServiceType == typeof(DefaultQueues))
+            .Select(static service => (DefaultQueues)service.ImplementationInstance!).Where(implied => Equals(implied.Provider.ServiceKey, builder.ServiceKey)).ToArray())
+        {
+            builder.Services.Remove(implied.Provider);
+        }
+
+        return builder.AddProvider<IQueueProvider>(basePath, static (context, path) => new QueueProvider(context, path));
+    }
 
     /// <summary>Registers <see cref="IJobLeaseProvider"/>.</summary>
     /// <remarks>
@@ -85,6 +94,14 @@ public static class CoordinationProvidersBuilderExtensions
         return builder;
     }
 
+    /// <summary>Registers a provider that a later call of <see cref="AddQueues"/> replaces.</summary>
+    internal static void AddDefaultQueues(this ICoordinationBuilder builder)
+    {
+        builder.AddRecipes();
+        if (!builder.Services.Any(service => service.ServiceType == typeof(IQueueProvider) && Equals(service.ServiceKey, builder.ServiceKey)))
+            builder.Services.AddSingleton(new DefaultQueues(builder.AddQueues().Services.Last(static service => service.ServiceType == typeof(IQueueProvider))));
+    }
+
     private static ICoordinationBuilder AddProvider<TProvider>(
         this ICoordinationBuilder builder, string basePath, Func<RecipeContext, ZnodePath, TProvider> make)
         where TProvider : class
@@ -97,4 +114,6 @@ public static class CoordinationProvidersBuilderExtensions
             builder.Services.TryAddSingleton(services => make(services.Recipes(key: null), path));
         return builder;
     }
+
+    private sealed record DefaultQueues(ServiceDescriptor Provider);
 }

@@ -51,6 +51,7 @@ internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfig
         ServiceRegistrationOptions o => [(nameof(o.DrainDelay), o.DrainDelay), (nameof(o.ReadinessInterval), o.ReadinessInterval)],
         LockOptions o => [(nameof(o.MaximumHoldTime), o.MaximumHoldTime)],
         ServicePickerOptions o => [(nameof(o.DownTime), o.DownTime)],
+        QueueWorkerOptions o => [(nameof(o.GracePeriod), o.GracePeriod)],
         PartitionedServiceOptions o => o.Durations(),
         ScheduledJobOptions o =>
         [

@@ -28,6 +28,23 @@ internal sealed class QueueActions(QueueSurvey queues)
         return $"Requested a retry of {item.Path}." + (item.Consumer is { } consumer ? $" It starts if the attempt on {consumer} fails." : "");
     }
 
+    /// <summary>Gives every parked item of a queue fresh attempts, and returns their number.</summary>
+    public async Task<int> RetryParkedAsync(ZnodePath queue, CancellationToken cancellationToken)
+    {
+        if (await Client.ExistsAsync(queue, cancellationToken) is null)
+            throw new CoordinationException(ErrorCode.NoNode, $"There is no queue {queue}. Nothing was changed.", queue);
+
+        int count = 0;
+        IReadOnlyList<string> records = await queues.ListAsync(AttemptRecord.DirectoryOf(queue), cancellationToken);
+        foreach (string[] batch in records.Select(AttemptRecord.ItemNameOf).OfType<string>().Chunk(QueueSurvey.MaxRecords))
+        {
+            count += (await Task.WhenAll(batch.Select(name => AttemptRecord.UpdateAsync(
+                Client, queue / name, static record => record.IsParked ? record.Retried() : null, cancellationToken)))).Count(static isRetried => isRetried);
+        }
+
+        return count;
+    }
+
     /// <summary>Deletes an item, and returns a message for the operator. An item in work needs <paramref name="force"/>.</summary>
     public async Task<string> DeleteAsync(QueueItemStatus seen, bool force, CancellationToken cancellationToken)
     {

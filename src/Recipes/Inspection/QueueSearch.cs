@@ -25,7 +25,7 @@ internal static class QueueSearch
         ICoordinationClient client, ZnodePath path, IReadOnlyList<string> children, CancellationToken cancellationToken)
     {
         if (QueueOfAttempts(path) is not null)
-            children = [.. children.Where(static name => AttemptRecord.ItemNameOf(name) is not { } item || !IsItem(item))];
+            children = [.. children.Where(static name => ConsumerKindNote.KindIn(name) is null && (AttemptRecord.ItemNameOf(name) is not { } item || !IsItem(item)))];
         if (children.LastOrDefault(IsItem) is not { } sample)
             return (false, children);
 

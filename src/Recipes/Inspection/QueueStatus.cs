@@ -13,6 +13,12 @@ internal sealed record QueueStatus(ZnodePath Path, IReadOnlyList<QueueItemStatus
     /// <summary>The names of the items that a consumer has locked.</summary>
     public IReadOnlyList<string> InWork { get; init; } = [];
 
+    /// <summary>The handlers of the workers that have locked an item.</summary>
+    public IReadOnlyList<string> Handlers { get; init; } = [];
+
+    /// <summary>The items that running consumers leave, by the kind of queue that those expect.</summary>
+    public IReadOnlyList<(QueueKind Expected, string[] Names)> OfOtherKind { get; init; } = [];
+
     /// <summary>When the oldest item was put, or null if that is not known.</summary>
     public DateTimeOffset? Oldest { get; init; }
 
@@ -38,7 +44,12 @@ internal sealed record QueueItemStatus(ZnodePath Path, ZnodeStat Stat, ZnodePath
 
     public int Attempts => Record?.Attempts ?? 0;
 
+    public bool IsParked => Record is { IsParked: true };
+
+    /// <summary>A worker adds its handler to its identity, as in <c>host/42 (Converter)</c>.</summary>
+    public string? Handler => Consumer?.Split(" (") is [_, [.. var name, ')']] ? name : null;
+
     /// <summary>Three attempts, as for other background work. Two crashes are enough, because the third attempt is delayed.</summary>
     /// <remarks>Several consumers fail on an item in a moment, so it must have failed for as long as one needs for three attempts.</remarks>
-    public bool KeepsFailing => Record is { Crashes: >= 2 } || (Attempts >= 3 && DateTimeOffset.UtcNow - FirstAttempt >= TimeSpan.FromSeconds(3));
+    public bool KeepsFailing => Record is { Crashes: >= 2 } or { IsParked: true } || (Attempts >= 3 && DateTimeOffset.UtcNow - FirstAttempt >= TimeSpan.FromSeconds(3));
 }

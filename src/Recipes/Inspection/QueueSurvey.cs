@@ -12,7 +12,6 @@ internal sealed class QueueSurvey(ICoordinationClient client)
 
     private const int MaxConsumerBytes = 512;
     private const int QueuesInFlight = 8;
-    private const int SequenceDigits = 10;
 
     public ICoordinationClient Client => client;
 
@@ -97,17 +96,22 @@ internal sealed class QueueSurvey(ICoordinationClient client)
         {
             // Read the records of unlocked items first, because most items in work are healthy.
             HashSet<string> locked = new(await ListAsync(LocksOf(queue), cancellationToken), StringComparer.Ordinal);
-            string[] recorded = [.. (await ListAsync(AttemptRecord.DirectoryOf(queue), cancellationToken)).Select(AttemptRecord.ItemNameOf).OfType<string>()];
+            IReadOnlyList<string> children = await ListAsync(AttemptRecord.DirectoryOf(queue), cancellationToken);
+            string[] recorded = [.. children.Select(AttemptRecord.ItemNameOf).OfType<string>()];
             QueueItemStatus[] tried = await ReadItemsAsync(queue, recorded.OrderBy(locked.Contains).Take(MaxRecords), cancellationToken);
             var status = new QueueStatus(
-                queue, [.. tried.Where(static item => item.Attempts > 0).OrderByDescending(static item => item.Attempts)], Math.Max(0, recorded.Length - MaxRecords));
+                queue, [.. tried.Where(static item => item.Attempts > 0).OrderByDescending(static item => item.Attempts)], Math.Max(0, recorded.Length - MaxRecords))
+            {
+                Handlers = [.. tried.Select(static item => item.Handler).OfType<string>().Distinct(StringComparer.Ordinal)],
+                OfOtherKind = await FindOtherKindsAsync(queue, children, cancellationToken),
+            };
             if (failingOnly)
                 return status;
 
             foreach (ZnodePath other in tried.Select(static item => item.Lock.Parent).Except([LocksOf(queue)]))
                 locked.UnionWith(await ListAsync(other, cancellationToken));
             string[] names = [.. (await ListAsync(queue, cancellationToken)).Where(QueueSearch.IsItem)
-                .OrderBy(static name => long.Parse(name.AsSpan(^SequenceDigits), CultureInfo.InvariantCulture))];
+                .OrderBy(QueueItemName.SequenceOf)];
 
             // Consumers may have completed the first items since the listing, so go on in growing steps.
             ZnodeStat? oldest = null;
@@ -124,6 +128,15 @@ internal sealed class QueueSurvey(ICoordinationClient client)
         {
             return new(queue, [], 0) { Problem = e.Message };
         }
+    }
+
+    /// <param name="children">The children of the records' directory. The queue is listed only if a consumer has left a note there.</param>
+    private async Task<(QueueKind, string[])[]> FindOtherKindsAsync(ZnodePath queue, IReadOnlyList<string> children, CancellationToken cancellationToken)
+    {
+        QueueKind[] kinds = [.. children.Select(ConsumerKindNote.KindIn).OfType<QueueKind>().Distinct()];
+        IReadOnlyList<string> names = kinds.Length == 0 ? [] : await ListAsync(queue, cancellationToken);
+        return [.. kinds.Select(kind => (kind, Left: names.Where(name => QueueItemName.IsOfOtherKind(kind, name)).Order(StringComparer.Ordinal).ToArray()))
+            .Where(static found => found.Left.Length > 0)];
     }
 
     /// <summary>One atomic read, because an attempt that ends between two reads would look like a crash.</summary>

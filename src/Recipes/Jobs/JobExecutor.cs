@@ -13,10 +13,8 @@ internal sealed class JobExecutor(
     IServiceProvider services,
     Func<ScheduledJobContext, CancellationToken, Task> job)
 {
-    private static readonly ActivitySource Activities = new(CoordinationDiagnostics.ActivitySourceName);
-
     private readonly IHostApplicationLifetime? _lifetime = services.GetService<IHostApplicationLifetime>();
-    private readonly TimeSpan _gracePeriod = options.GracePeriodIn(JobHost.ShutdownTimeoutOf(services));
+    private readonly TimeSpan _gracePeriod = GracePeriods.Resolve(options.GracePeriod, services);
 
     public JobFailures Failures { get; } = new();
 
@@ -62,7 +60,7 @@ internal sealed class JobExecutor(
             context.Metrics.JobEnded(Name, tag, duration);
             activity?.SetTag("coordination.outcome", tag).SetTag("error.type", error?.GetType().FullName)
                 .SetStatus(outcome is ScheduledJobOutcome.Succeeded or ScheduledJobOutcome.Canceled ? ActivityStatusCode.Unset : ActivityStatusCode.Error, message);
-            Stop(activity);
+            WorkSpans.Stop(activity);
         }
 
         return hasFailed && isRecorded;
@@ -77,18 +75,6 @@ internal sealed class JobExecutor(
         return cause == error ? TextOf(error) : $"{TextOf(error)} Caused by {TextOf(cause)}";
 
         static string TextOf(Exception e) => JobRecord.Clip($"{e.GetType().Name}: {e.Message}");
-    }
-
-    private static void Stop(Activity? activity)
-    {
-        try
-        {
-            activity?.Dispose();
-        }
-        catch (Exception)
-        {
-            // An exception from a diagnostic listener must not affect the job.
-        }
     }
 
     private async Task<(ScheduledJobOutcome Outcome, Exception? Error, string? Reason)> InvokeAsync(
@@ -174,19 +160,9 @@ internal sealed class JobExecutor(
         }
     }
 
-    private Activity? StartActivity(ScheduledJobRun run)
-    {
-        try
-        {
-            return (context.Traces ? Activities.StartActivity("coordination.job.run") : null)?
-                .SetTag("coordination.job.name", Name)
-                .SetTag("coordination.job.scheduled_time", $"{run.ScheduledTime:O}")
-                .SetTag("coordination.job.attempt", run.Attempt)
-                .SetTag("coordination.path", store.Path.Value);
-        }
-        catch (Exception)
-        {
-            return null;
-        }
-    }
+    private Activity? StartActivity(ScheduledJobRun run) => WorkSpans.Start(context, "coordination.job.run")?
+        .SetTag("coordination.job.name", Name)
+        .SetTag("coordination.job.scheduled_time", $"{run.ScheduledTime:O}")
+        .SetTag("coordination.job.attempt", run.Attempt)
+        .SetTag("coordination.path", store.Path.Value);
 }

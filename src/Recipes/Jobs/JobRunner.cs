@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// Runs one job on one instance. The instance holds the job's lock only while it changes the record or runs an attempt, and never queues
 /// for it. An idle instance that hangs therefore cannot delay the job.
 /// </summary>
-internal sealed class JobRunner
+internal sealed class JobRunner : IHostedWork
 {
     /// <summary>How long an instance that finished its run during an outage has to record that, once its old session has ended.</summary>
     private static readonly TimeSpan LateResult = TimeSpan.FromMilliseconds(500);
@@ -60,6 +60,8 @@ internal sealed class JobRunner
     private string InstanceName => _rules.InstanceName + _applications.Suffix;
 
     /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
+    public void ReportLate() => _context.Logger.JobLate(Name);
+
     public Task Start(CancellationToken stopping)
     {
         // With a test clock, schedule the first run from this moment. The test may advance its clock before the job record is created, and

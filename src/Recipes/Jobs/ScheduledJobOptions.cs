@@ -76,9 +76,6 @@ public sealed class ScheduledJobOptions : BindableOptions
     /// </summary>
     public TimeProvider? TimeProvider { get; set; }
 
-    internal TimeSpan GracePeriodIn(TimeSpan shutdownTimeout) =>
-        GracePeriod != InfiniteTimeSpan || shutdownTimeout == InfiniteTimeSpan ? GracePeriod : shutdownTimeout * 0.8;
-
     internal TimeSpan DelayAfter(int failures) =>
         new((long)Math.Min(Math.ScaleB(RetryDelay.Ticks, failures - 1), Math.Max(RetryDelay.Ticks, MaxRetryDelay.Ticks)));
 
@@ -92,8 +89,8 @@ public sealed class ScheduledJobOptions : BindableOptions
             return $"{nameof(MaxRetries)} must not be negative.";
         if (!IsAtMostOneDay(RetryDelay) || !IsAtMostOneDay(MaxRetryDelay))
             return $"{nameof(RetryDelay)} and {nameof(MaxRetryDelay)} must be between zero and one day.";
-        if (GracePeriod != InfiniteTimeSpan && !IsAtMostOneDay(GracePeriod))
-            return $"{nameof(GracePeriod)} must be between zero and one day, for example \"00:00:05\" for 5 s.";
+        if (GracePeriods.Violation(GracePeriod) is { } grace)
+            return grace;
         return ZnodePath.Violation(BasePath) is { } reason ? $"{nameof(BasePath)} is not a valid znode path: {reason}." : null;
     }
 

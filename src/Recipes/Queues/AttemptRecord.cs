@@ -29,6 +29,15 @@ internal sealed record AttemptRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]
     public int Failures { get; init; }
 
+    /// <summary>The failures of a handler or a deserialization since an operator's last retry.</summary>
+    public int HandlerFailures { get; init; }
+
+    /// <summary>Whether no consumer takes the item until an operator retries it.</summary>
+    public bool IsParked { get; init; }
+
+    /// <summary>Whether the running attempt shares its process with another item that has crashed. A second crash then causes no delay.</summary>
+    public bool IsShared { get; init; }
+
     /// <summary>The number of attempts whose consumer disappeared. It excludes <see cref="Running"/>.</summary>
     public int Crashes { get; init; }
 
@@ -95,13 +104,19 @@ internal sealed record AttemptRecord
         }
     }
 
-    /// <summary>Ends an item's delays, and keeps its counts. An item that is in work is tried again as soon as that attempt fails.</summary>
+    /// <summary>Ends an item's delays and its parking, and keeps its counts. An item that is in work is tried again as soon as that attempt fails.</summary>
     /// <returns>False if the item has no record, so that no delay is known.</returns>
-    public static async Task<bool> RequestRetryAsync(ICoordinationClient client, ZnodePath item, CancellationToken cancellationToken)
+    public static Task<bool> RequestRetryAsync(ICoordinationClient client, ZnodePath item, CancellationToken cancellationToken) =>
+        UpdateAsync(client, item, static record => record.Retried(), cancellationToken);
+
+    /// <param name="change">Returns the new record, or null to leave it.</param>
+    /// <returns>Whether a record was changed.</returns>
+    public static async Task<bool> UpdateAsync(
+        ICoordinationClient client, ZnodePath item, Func<AttemptRecord, AttemptRecord?> change, CancellationToken cancellationToken)
     {
-        while (await client.TryGetAsync(PathOf(item), cancellationToken) is { } znode && Read(znode.Data.Span) is { } record)
+        while (await client.TryGetAsync(PathOf(item), cancellationToken) is { } znode && Read(znode.Data.Span) is { } record && change(record) is { } next)
         {
-            byte[] data = (record with { RetryNow = true, IsDelayed = false }).ToBytes();
+            byte[] data = next.ToBytes();
             TransactionOutcome outcome = await client.BeginTransaction().Set(znode.Path, data, znode.Stat.Version).TryCommitAsync(cancellationToken);
             if (outcome.Committed)
                 return true;
@@ -126,13 +141,16 @@ internal sealed record AttemptRecord
         Crashes = Math.Min(Crashes + 1, MaxCount),
         Running = null,
         Suspects = [.. (Suspects ?? []).TakeLast(MaxSuspects - 1), Running],
-        IsDelayed = Crashes > 0 && !RetryNow,
+        IsDelayed = Crashes > (IsShared ? 1 : 0) && !RetryNow,
+        IsShared = false,
     };
+
+    public AttemptRecord Retried() => this with { RetryNow = true, IsDelayed = false, IsParked = false, HandlerFailures = 0 };
 
     /// <summary>Ends an attempt whose consumer is alive. Returns null if the record does not know the attempt.</summary>
     /// <param name="attempt">The attempt's ID.</param>
-    /// <param name="exception">The type of the exception, or null if the attempt did not fail.</param>
-    public AttemptRecord? AfterEnd(string attempt, string? exception)
+    /// <param name="failure">Null if the attempt did not fail.</param>
+    public AttemptRecord? AfterEnd(string attempt, AttemptFailure? failure)
     {
         AttemptRecord? ended = string.Equals(Running, attempt, StringComparison.Ordinal) ? this with { Running = null }
             : Crashes > 0 && Suspects?.Contains(attempt, StringComparer.Ordinal) == true ? this with
@@ -142,12 +160,25 @@ internal sealed record AttemptRecord
                 IsDelayed = IsDelayed && Crashes > 2,
             }
             : null;
-        return ended is null || exception is null ? ended
-            : ended with { Failures = Math.Min(Failures + 1, MaxCount), Exception = exception[..Math.Min(exception.Length, MaxText)] };
+        if (ended is null || failure is null)
+            return ended;
+
+        int handlerFailures = Math.Clamp(HandlerFailures, 0, MaxCount) + (failure.IsOfHandler ? 1 : 0);
+        return ended with
+        {
+            Failures = Math.Min(Failures + 1, MaxCount),
+            Exception = failure.Type?[..Math.Min(failure.Type.Length, MaxText)],
+            HandlerFailures = handlerFailures,
+            IsParked = IsParked || (failure.IsOfHandler && handlerFailures >= failure.ParksAfter && ended is { Running: null, RetryNow: false }),
+        };
     }
 
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, AttemptJson.Default.AttemptRecord);
 }
+
+/// <param name="Type">The type of the exception.</param>
+/// <param name="ParksAfter">The number of a handler's failures at which this one parks the item, or null.</param>
+internal sealed record AttemptFailure(string? Type, bool IsOfHandler = false, int? ParksAfter = null);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]

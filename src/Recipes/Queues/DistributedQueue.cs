@@ -47,7 +47,7 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     public async IAsyncEnumerable<IQueueItem> TakeAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        using var reader = new QueueReader(context, QueueBacklog.Join(context, _layout, ReportOtherKinds), CrashGate, QueueProcessor.IsTaking);
+        using var reader = new QueueReader(context, QueueBacklog.Join(context, _layout, ReportOtherKinds), CrashGate, QueueProcessor.Taking);
         while (true)
         {
             yield return await reader.NextAsync(cancellationToken);
@@ -59,6 +59,30 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
     {
         await LeaveContext.Now();
         return (await context.Client.NamesAsync(Path, cancellationToken)).Count(name => QueueItemName.IsItem(options.Kind, name));
+    }
+
+    /// <summary>Returns how long the oldest item that is neither locked nor parked has been due, or zero if there is none.</summary>
+    public async Task<TimeSpan> ReadOldestAgeAsync(CancellationToken cancellationToken)
+    {
+        var backlog = QueueBacklog.Join(context, _layout, ReportOtherKinds);
+        try
+        {
+            BacklogEntry? oldest = null;
+            await backlog.PickAsync(
+                index =>
+                {
+                    oldest = options.Kind == QueueKind.Priority ? index.Free.MinBy(static entry => QueueItemName.SequenceOf(entry.Name)) : index.FirstFree;
+                    return null;
+                },
+                cancellationToken);
+            if (oldest is null || await context.Client.ExistsAsync(Path / oldest.Name, cancellationToken) is not { } stat)
+                return TimeSpan.Zero;
+            return TimeSpan.FromMilliseconds(Math.Max(0, context.Time.GetUtcNow().ToUnixTimeMilliseconds() - Math.Max(stat.Ctime, oldest.DueAt)));
+        }
+        finally
+        {
+            backlog.Leave();
+        }
     }
 
     private void ReportOtherKinds(IReadOnlyList<string> names, bool areAll)

@@ -18,13 +18,14 @@ internal sealed class HeldItems(TimeProvider time, Func<IQueueItem, Task> releas
     private int _pending = 1;
 
     /// <summary>Takes over the disposal of an item, and returns its delay.</summary>
-    public TimeSpan Hold(IQueueItem item)
+    /// <param name="delay">The delay that a handler has asked for, or null after a failure.</param>
+    public TimeSpan Hold(IQueueItem item, TimeSpan? delay)
     {
         string path = item.Path.ToString();
         Failure failure;
         lock (_gate)
         {
-            failure = new(RetrySchedule.DelayAfter(_latest.GetValueOrDefault(path)?.Delay ?? TimeSpan.Zero));
+            failure = new(delay ?? RetrySchedule.DelayAfter(_latest.GetValueOrDefault(path)?.Delay ?? TimeSpan.Zero));
             _latest[path] = failure;
         }
 

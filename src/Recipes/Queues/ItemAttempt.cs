@@ -9,27 +9,6 @@ internal sealed record StoredAttempts(AttemptRecord Data, int Version)
     public static StoredAttempts? Of(Znode? znode) => znode is null ? null : new(AttemptRecord.Read(znode.Data.Span) ?? new(), znode.Stat.Version);
 }
 
-/// <summary>
-/// Admits one item that has crashed before. A crash counts against every item that its process was working on, so an innocent item is
-/// cleared only if it next runs without the guilty one.
-/// </summary>
-internal sealed class CrashGate
-{
-    public static readonly CrashGate OfProcess = new();
-
-    private Task _free = Task.CompletedTask;
-
-    /// <summary>Completes when the item that was admitted last has been returned.</summary>
-    public Task Free => Volatile.Read(ref _free);
-
-    /// <summary>Takes the gate until a task completes. A caller that already has it succeeds again.</summary>
-    public bool TryEnter(Task until)
-    {
-        Task free = Free;
-        return free == until || (free.IsCompleted && Interlocked.CompareExchange(ref _free, until, free) == free);
-    }
-}
-
 /// <summary>One attempt at an item: its part of the <see cref="AttemptRecord"/>, and its reservation in the backlog.</summary>
 /// <param name="gate">Null if the consumer delays nothing.</param>
 internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, BacklogEntry entry, CrashGate? gate)
@@ -44,6 +23,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     private readonly TaskCompletionSource _returned = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile StoredAttempts? _stored = entry.Record;
     private volatile Trace _trace;
+    private volatile bool _isShared;
+    private volatile AttemptFailure? _failure;
     private Task? _end;
 
     /// <summary>Whether the record names this attempt.</summary>
@@ -54,12 +35,28 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
         Stored,
     }
 
-    public ZnodePath RecordPath { get; } = AttemptRecord.PathOf(backlog.Layout.Items / entry.Name);
+    public ZnodePath ItemPath { get; } = backlog.Layout.Items / entry.Name;
+
+    public ZnodePath RecordPath => AttemptRecord.PathOf(ItemPath);
+
+    public required ConsumerSettings Settings { get; init; }
+
+    /// <summary>Whether the item has waited for the gate long enough.</summary>
+    public required bool MayOvertake { get; init; }
+
+    /// <summary>Is told how long the attempt lasted, if the item is left for later.</summary>
+    public required Action<TimeSpan> Postponed { get; init; }
+
+    /// <summary>What the backlog learns when the item is returned.</summary>
+    public ClaimResult Result { get; set; } = new();
+
+    public bool DelaysItems => gate is not null;
 
     public bool HasRecord => _stored is not null;
 
-    /// <summary>Why the attempt failed, or null if it did not.</summary>
-    public Exception? Failure { get; set; }
+    public int Number => (_stored?.Data.Attempts ?? 0) + 1;
+
+    public Task Returned => _returned.Task;
 
     /// <summary>Whether nothing is known that must be weighed before the attempt starts.</summary>
     public bool StartsWithLock => !backlog.Refusals.SkipsRecords && _stored is null or { Data: { Running: null, Crashes: 0 } };
@@ -97,6 +94,28 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
         }
     }
 
+    /// <summary>Makes this client's consumers skip the item, and returns for how long. Call it before the attempt ends.</summary>
+    /// <param name="error">The cause for the item's record, or null if it is not the item's fault.</param>
+    /// <param name="isOfHandler">Whether the failure counts toward <see cref="ConsumerSettings.MaxAttempts"/>.</param>
+    public TimeSpan Fail(Exception? error, bool isOfHandler, TimeSpan lasted)
+    {
+        (TimeSpan delay, bool haveOthersSucceeded) = backlog.Retries.Fail(entry.Name);
+
+        // Without a success, the fault may be this instance's, which would park the whole backlog.
+        _failure = error is null ? null : new(error.GetType().FullName, isOfHandler, haveOthersSucceeded ? Settings.MaxAttempts : null);
+        Leave(lasted);
+        return delay;
+    }
+
+    /// <summary>Makes this client's consumers skip the item without a failure.</summary>
+    public void Postpone(TimeSpan delay, TimeSpan lasted)
+    {
+        backlog.Retries.Defer(entry.Name, delay);
+        Leave(lasted);
+    }
+
+    public void RejectAsUnreadable(Exception error) => (Result, _failure) = (Result with { IsUnreadable = true }, new(error.GetType().FullName));
+
     /// <summary>Records that this process has outlived the attempt. Never throws, and only the first call writes.</summary>
     /// <returns>A task that also completes when the servers reject writes. The retries then continue in the background.</returns>
     public async Task EndAsync()
@@ -119,16 +138,37 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     {
         if (isCompleted)
             _trace = Trace.None;
-        if (!_returned.TrySetResult())
-            return;
-        entry.Record = _stored;
-        backlog.Return(entry, isCompleted);
+        if (_returned.TrySetResult())
+            backlog.Return(entry, Result with { Record = _stored, IsCompleted = isCompleted });
     }
 
     public void RecordRefused(Exception refusal) => backlog.Refusals.RecordRefused(refusal);
 
+    private void Leave(TimeSpan lasted)
+    {
+        Postponed(lasted);
+        backlog.Postpone(entry);
+    }
+
+    /// <summary>Passes the gate, and marks every attempt that does not have it alone.</summary>
+    private async Task<bool> TryEnterAsync(CrashGate crashGate, bool overtakes, CancellationToken cancellationToken)
+    {
+        if (crashGate.TryEnter(this, overtakes) is not { } others)
+            return false;
+
+        _isShared |= others.Length > 0;
+        await Task.WhenAll(others.Where(static other => !other._isShared).Select(other => other.ShareAsync(cancellationToken))).ConfigureAwait(RetryRules.NoThrow);
+        return true;
+    }
+
+    private Task ShareAsync(CancellationToken cancellationToken)
+    {
+        _isShared = true;
+        return AttemptRecord.UpdateAsync(context.Client, ItemPath, record => record.Running == _id ? record with { IsShared = true } : null, cancellationToken);
+    }
+
     private AttemptRecord Started(AttemptRecord record) =>
-        record with { Running = _id, IsDelayed = false, RetryNow = false, LockPath = backlog.Layout.CustomLocks };
+        record with { Running = _id, IsShared = _isShared, IsDelayed = false, RetryNow = false, LockPath = backlog.Layout.CustomLocks };
 
     /// <returns>Null if another client has changed the record, or the server has just deleted its empty parent.</returns>
     private async Task<bool?> TryStartAsync(ZnodeStat stat, DateTimeOffset now, CancellationToken cancellationToken)
@@ -137,14 +177,18 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
             return true;
 
         AttemptRecord record = _stored?.Data ?? new();
+        if (record.IsParked)
+            return false;
+
         bool hasCrashed = record.Running is not null;
         record = record.AfterCrash();
         TimeSpan wait = gate is null || !record.IsDelayed ? TimeSpan.Zero : hasCrashed ? record.CrashDelay : record.DelayedUntil(stat) - now ?? default;
         if (wait > TimeSpan.Zero)
-            entry.NotBefore = context.Time.GetTimestamp() + (long)((wait < Recheck ? wait : Recheck).TotalSeconds * context.Time.TimestampFrequency);
+            Result = Result with { NotBefore = context.Time.GetTimestamp() + (long)((wait < Recheck ? wait : Recheck).TotalSeconds * context.Time.TimestampFrequency) };
 
         // An operator's request passes a taken gate, because the handler that has the gate may hang.
-        bool starts = wait <= TimeSpan.Zero && (record.Crashes == 0 || gate is null || gate.TryEnter(_returned.Task) || record.RetryNow);
+        bool starts = wait <= TimeSpan.Zero && (record.Crashes == 0 || gate is null
+            || await TryEnterAsync(gate, record.RetryNow || (MayOvertake && record.Crashes == 1), cancellationToken));
         if (!starts && !hasCrashed)
             return false;
 
@@ -161,7 +205,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
 
         if (hasCrashed)
         {
-            context.Logger.QueueItemCrashed(backlog.Layout.Items / entry.Name, record.Crashes, wait);
+            context.Logger.QueueItemCrashed(ItemPath, record.Crashes, wait);
             context.Metrics.QueueItemCrashed(backlog.Layout.Items);
         }
 
@@ -193,7 +237,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
                 _stored = StoredAttempts.Of(await context.Client.TryGetAsync(RecordPath, CancellationToken.None));
             }
 
-            if (_stored?.Data.AfterEnd(_id, Failure?.GetType().FullName) is not { } ended)
+            if (_stored?.Data.AfterEnd(_id, _failure) is not { } ended)
                 return;
             bool isEmpty = ended is { Attempts: 0, Running: null };
             TransactionOutcome outcome = await WriteAsync(context.Client.BeginTransaction(), isEmpty ? null : ended, CancellationToken.None);
@@ -205,6 +249,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
                 outcome = await WriteAsync(context.Client.BeginTransaction(), isEmpty ? ended : null, CancellationToken.None);
             }
 
+            if (outcome.Committed && _stored is { Data.IsParked: true } && _failure is not null)
+                context.Logger.QueueItemParked(ItemPath, ended.HandlerFailures);
             _trace = outcome.Error is ErrorCode.BadVersion ? Trace.Unknown : Trace.None;
         }
     }

@@ -48,7 +48,8 @@ internal sealed class ItemLock
     public static async Task<ItemLock?> TryTakeAsync(RecipeContext context, ZnodePath path, ItemAttempt attempt, Func<byte[], Task<long?>> create)
     {
         // Consumers in this process share the session, so only this unique data identifies the znode's creator after a lost reply.
-        byte[] mark = Encoding.UTF8.GetBytes($"{RecipeContext.DefaultIdentity} {Guid.NewGuid()}");
+        string handler = attempt.Settings.Handler is { } name ? $" ({name})" : "";
+        byte[] mark = Encoding.UTF8.GetBytes($"{RecipeContext.DefaultIdentity}{handler} {Guid.NewGuid()}");
         IDisposable sessionHold = context.Client.HoldSession();
         ItemLock? taken = null;
         bool mayExist = true;
@@ -90,6 +91,7 @@ internal sealed class ItemLock
     {
         // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
         using IDisposable sessionHold = context.Client.HoldSession();
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         await Task.Delay(delay, context.Time);
         using BackgroundLoop loop = context.Loop($"Releasing {path}");
         while (true)

@@ -17,6 +17,7 @@ internal sealed class QueueBacklog
 
     private readonly RecipeContext _context;
     private readonly QueueChanges _changes;
+    private readonly ConsumerKindNote _kindNote;
     private readonly SemaphoreSlim _turn = new(1);
 
     // Changes from outside a turn. They wait for the next refresh, so that none overlaps with a read of the same item.
@@ -32,13 +33,16 @@ internal sealed class QueueBacklog
     {
         (_context, Layout) = (context, layout);
         _changes = new(context.Client, layout, Signal);
-        _mirror = new(context, layout, seen);
+        (Retries, _kindNote) = (new(context.Time), new(context.Client, layout));
+        _mirror = new(context, layout, Retries, seen + ((names, _) => _kindNote.See(names)));
         Refusals = new(context, layout);
     }
 
     public QueueLayout Layout { get; }
 
     public QueueRefusals Refusals { get; }
+
+    public RetrySchedule Retries { get; }
 
     /// <summary>Completes at the next change. Read it before <see cref="PickAsync"/>, so that no change is missed.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
@@ -56,9 +60,8 @@ internal sealed class QueueBacklog
         }
     }
 
-    public void Leave(RetrySchedule schedule)
+    public void Leave()
     {
-        Post(mirror => mirror.Index.Unsubscribe(schedule));
         Table open = PerClient<Table>.Of(_context);
         lock (open)
         {
@@ -70,6 +73,7 @@ internal sealed class QueueBacklog
         // An item that the application keeps must not keep the whole index.
         _mirror = null;
         _changes.Dispose();
+        _kindNote.Dispose();
         RecipeMetrics.RemoveQueueDepth(Layout.Items);
     }
 
@@ -86,7 +90,7 @@ internal sealed class QueueBacklog
                 await RefreshAsync(mirror, cancellationToken);
             if (pick(mirror.Index) is not { } entry)
                 return null;
-            (entry.IsInUse, entry.IsUrgent) = (true, false);
+            entry.Reserve();
             mirror.Index.Place(entry);
             return entry;
         }
@@ -98,14 +102,14 @@ internal sealed class QueueBacklog
 
     /// <summary>
     /// Deletes the record with the fewest crashes, so that records cannot fill a quota and leave no room for a lock. A record that delays its
-    /// item is kept, because that item would crash more processes.
+    /// item is kept, because that item would crash more processes. The records of parked items go last.
     /// </summary>
     /// <returns>False if no record could be deleted.</returns>
     public async Task<bool> TryDropRecordAsync(Exception refusal, CancellationToken cancellationToken)
     {
         BacklogEntry? entry = await PickAsync(
-            static index => index.Entries.Where(entry => entry.Record?.Data.AfterCrash() is { IsDelayed: false } && index.IsFree(entry))
-                .MinBy(static entry => entry.Record?.Data.AfterCrash().Crashes),
+            static index => index.Entries.Where(entry => entry.Record?.Data.AfterCrash() is { IsDelayed: false } && index.IsIdle(entry))
+                .MinBy(static entry => (entry.IsParked, entry.Record?.Data.AfterCrash().Crashes)),
             cancellationToken);
         if (entry?.Record is not { } record)
             return false;
@@ -118,18 +122,31 @@ internal sealed class QueueBacklog
         }
         finally
         {
-            entry.Record = null;
-            Return(entry, isCompleted: false);
+            Return(entry, new());
         }
     }
 
-    public void Return(BacklogEntry entry, bool isCompleted)
+    public void Return(BacklogEntry entry, ClaimResult result)
     {
-        Post(mirror => mirror.Return(entry, isCompleted, _changes.IsExact));
+        if (result.IsCompleted)
+            Retries.CountCompletion();
+        _posted.Enqueue(mirror => mirror.Return(entry, result, _changes.IsExact));
         Signal();
     }
 
-    public void Post(Action<QueueMirror> change) => _posted.Enqueue(change);
+    /// <summary>Leaves an item to <see cref="Retries"/> from now on.</summary>
+    public void Postpone(BacklogEntry entry)
+    {
+        _posted.Enqueue(mirror =>
+        {
+            entry.Postpone();
+            if (mirror.Index.Find(entry.Name) == entry)
+                mirror.Index.Place(entry);
+            else
+                Retries.Forget(entry.Name);
+        });
+        Signal();
+    }
 
     private void Signal() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 

@@ -2,57 +2,26 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>What the consumers of one client know about an item. While it is in use, the backlog only notes missed changes.</summary>
-internal sealed class BacklogEntry(string name, long dueAt)
-{
-    public string Name { get; } = name;
-
-    /// <summary>The due time in milliseconds since the Unix epoch. Another client may have written any value.</summary>
-    public long DueAt { get; } = dueAt;
-
-    public bool IsInUse { get; set; }
-
-    /// <summary>Whether the item's znode changed while the entry was in use.</summary>
-    public bool MissedChange { get; set; }
-
-    /// <summary>The zxids of the item's znode, or null before it is read.</summary>
-    public (long Created, long Modified)? Zxids { get; set; }
-
-    public bool IsUnreadable { get; set; }
-
-    /// <summary>Whether a consumer of this client has failed on it. Its record may have been refused.</summary>
-    public bool HasFailed { get; set; }
-
-    public StoredAttempts? Record { get; set; }
-
-    /// <summary>Whether an operator's request for a retry is waiting.</summary>
-    public bool IsUrgent { get; set; }
-
-    /// <summary>The mzxid of the latest such request. It counts once, because this client may be unable to clear it.</summary>
-    public long UrgedBy { get; set; }
-
-    /// <summary>The local timestamp before which a crash delay is known to last.</summary>
-    public long NotBefore { get; set; } = long.MinValue;
-}
-
 /// <summary>A queue's items in delivery order. Each change costs logarithmic time. It is not thread-safe, and does no I/O.</summary>
 internal sealed class QueueIndex
 {
     private readonly QueueKind _kind;
     private readonly Dictionary<string, BacklogEntry> _entries = new(StringComparer.Ordinal);
-    private readonly HashSet<RetrySchedule> _schedules = [];
+    private readonly RetrySchedule _retries;
     private readonly SortedSet<BacklogEntry> _free;
     private readonly SortedSet<BacklogEntry> _untried;
     private HashSet<string> _locked = new(StringComparer.Ordinal);
 
-    public QueueIndex(QueueKind kind)
+    public QueueIndex(QueueKind kind, RetrySchedule retries)
     {
-        _kind = kind;
+        (_kind, _retries) = (kind, retries);
         var order = Comparer<BacklogEntry>.Create((x, y) => QueueItemName.Compare(kind, (x.Name, x.DueAt), (y.Name, y.DueAt)));
         (_free, _untried) = (new(order), new(order));
     }
 
     public IReadOnlyCollection<BacklogEntry> Entries => _entries.Values;
+
+    public IReadOnlyCollection<BacklogEntry> Free => _free;
 
     /// <summary>The first free item that has not failed or crashed.</summary>
     public BacklogEntry? FirstUntried => _untried.Min;
@@ -63,22 +32,14 @@ internal sealed class QueueIndex
 
     public BacklogEntry? Find(string name) => _entries.GetValueOrDefault(name);
 
-    public bool IsFree(BacklogEntry entry) => entry is { IsInUse: false, IsUnreadable: false } && !_locked.Contains(entry.Name);
+    /// <summary>Whether no consumer is known to have the item.</summary>
+    public bool IsIdle(BacklogEntry entry) => entry.IsAvailable && !_locked.Contains(entry.Name);
+
+    public bool IsFree(BacklogEntry entry) => IsIdle(entry) && !entry.IsParked;
 
     /// <summary>Returns the first free item after one entry, up to and including another.</summary>
     public BacklogEntry? FreeBetween(BacklogEntry after, BacklogEntry last) =>
         _free.GetViewBetween(after, last).FirstOrDefault(entry => _free.Comparer.Compare(entry, after) > 0);
-
-    /// <summary>Offers each item that has been tried to a consumer's schedule, now and whenever it becomes free.</summary>
-    public void Subscribe(RetrySchedule schedule)
-    {
-        if (!_schedules.Add(schedule))
-            return;
-        foreach (BacklogEntry entry in _free.Where(IsTried))
-            schedule.Offer(entry.Name);
-    }
-
-    public void Unsubscribe(RetrySchedule schedule) => _schedules.Remove(schedule);
 
     /// <summary>Returns the entry of a name, which is added if necessary, or null if the name does not fit this kind of queue.</summary>
     public BacklogEntry? Add(string name)
@@ -94,8 +55,7 @@ internal sealed class QueueIndex
             return;
         _free.Remove(entry);
         _untried.Remove(entry);
-        foreach (RetrySchedule schedule in _schedules)
-            schedule.Forget(name);
+        _retries.Forget(name);
     }
 
     /// <summary>Applies the stat of an item, and forgets what was known about an earlier znode or earlier data.</summary>
@@ -104,7 +64,7 @@ internal sealed class QueueIndex
         if (Find(name)?.Zxids is { } known && known != (stat.Czxid, stat.Mzxid))
             Remove(name);
         BacklogEntry? entry = Add(name);
-        entry?.Zxids = (stat.Czxid, stat.Mzxid);
+        entry?.SeeItem(stat);
         return entry;
     }
 
@@ -128,12 +88,10 @@ internal sealed class QueueIndex
     {
         bool isFree = IsFree(entry);
         _ = isFree ? _free.Add(entry) : _free.Remove(entry);
-        _ = isFree && !IsTried(entry) ? _untried.Add(entry) : _untried.Remove(entry);
-        if (!isFree || !IsTried(entry))
-            return;
-        foreach (RetrySchedule schedule in _schedules)
-            schedule.Offer(entry.Name);
+        _ = isFree && !entry.IsTried ? _untried.Add(entry) : _untried.Remove(entry);
+        if (entry.IsParked)
+            _retries.Forget(entry.Name);
+        else if (isFree && entry.IsTried)
+            _retries.Offer(entry.Name);
     }
-
-    private static bool IsTried(BacklogEntry entry) => !entry.IsUrgent && (entry.HasFailed || entry.Record is not null);
 }

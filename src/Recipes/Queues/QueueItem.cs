@@ -1,12 +1,11 @@
+using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
-internal sealed class QueueItem(
-    RecipeContext context, ItemLock itemLock, Znode znode, IReadOnlyList<ReadOnlyMemory<byte>> elements, Func<TimeSpan, TimeSpan> postpone)
-    : IQueueItem
+internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode znode, IReadOnlyList<ReadOnlyMemory<byte>> elements) : IQueueItem
 {
     // The indexes of the transaction's operations. A requeue comes last, after the deletions have made room in the quota.
     private const int ItemIndex = 0;
@@ -33,13 +32,17 @@ internal sealed class QueueItem(
     /// <summary>Whether the item was completed or requeued.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>Makes the stream that delivered the item skip it, and returns for how long. Call it before the item is disposed.</summary>
-    /// <param name="failure">The cause for the item's record, or null if it is not the item's fault.</param>
-    public TimeSpan Postpone(Exception? failure)
-    {
-        itemLock.Attempt.Failure = failure;
-        return postpone(context.Time.GetElapsedTime(_takenAt));
-    }
+    public int Attempt { get; } = itemLock.Attempt.Number;
+
+    /// <summary>See <see cref="ItemAttempt.Fail"/>.</summary>
+    public TimeSpan Fail(Exception? error, bool isOfHandler) => itemLock.Attempt.Fail(error, isOfHandler, context.Time.GetElapsedTime(_takenAt));
+
+    public void Postpone(TimeSpan delay) => itemLock.Attempt.Postpone(delay, context.Time.GetElapsedTime(_takenAt));
+
+    public Activity? StartSpan() => WorkSpans.Start(context, "coordination.queue.process", ActivityKind.Consumer)?
+        .SetTag("coordination.queue.name", Path.Parent.Name)
+        .SetTag("coordination.queue.attempt", Attempt)
+        .SetTag("coordination.path", Path.Value);
 
     public void Measure(string outcome) => context.Metrics.QueueItemProcessed(Path.Parent, outcome, context.Time.GetElapsedTime(_takenAt));
 

@@ -34,6 +34,8 @@ internal static class QueueItemName
 
     public static string WithoutSequence(string name) => name[..^SequenceDigits];
 
+    public static long SequenceOf(string name) => long.Parse(name.AsSpan(^SequenceDigits), CultureInfo.InvariantCulture);
+
     /// <summary>Whether a name has the prefix and the sequence number that a kind of queue uses, whatever is between them.</summary>
     public static bool IsItem(QueueKind kind, string name)
     {
@@ -53,7 +55,7 @@ internal static class QueueItemName
     public static int Compare(QueueKind kind, (string Name, long DueAt) x, (string Name, long DueAt) y)
     {
         int order = x.DueAt.CompareTo(y.DueAt);
-        if (order == 0 && kind is QueueKind.Delay or QueueKind.Identified)
+        if (order == 0 && kind != QueueKind.Priority)
             order = x.Name.AsSpan(^SequenceDigits).SequenceCompareTo(y.Name.AsSpan(^SequenceDigits));
         return order != 0 ? order : string.CompareOrdinal(x.Name, y.Name);
     }
@@ -64,7 +66,9 @@ internal static class QueueItemName
     {
         // Curator requeues an item without its priority or due time. It is then due immediately.
         _ when place.IsEmpty => true,
-        QueueKind.Priority => place is ['0' or '1', .. { Length: 8 } priority] && !priority.ContainsAnyExcept(HexDigits),
+
+        // Ignoring a priority only changes the order. Ignoring a due time would deliver an item early, and an ID can look like one.
+        QueueKind.Priority or QueueKind.Fifo => place is ['0' or '1', .. { Length: 8 } priority] && !priority.ContainsAnyExcept(HexDigits),
         QueueKind.Delay => DueAt(place) is not null,
         QueueKind.Identified => place is [Fence, .., Fence],
         _ => false,

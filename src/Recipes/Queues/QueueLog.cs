@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 /// <summary>The log events about items that a consumer did not complete.</summary>
 internal static partial class QueueLog
 {
-    [LoggerMessage(3450, LogLevel.Error, "Processing of the queue item {Path} failed. This consumer skips it for {Delay}.")]
+    [LoggerMessage(3450, LogLevel.Error, "Processing of the queue item {Path} failed. This instance skips it for {Delay}.")]
     public static partial void QueueItemFailed(this ILogger logger, ZnodePath path, TimeSpan delay, Exception exception);
 
     [LoggerMessage(3451, LogLevel.Warning,
@@ -35,6 +35,14 @@ internal static partial class QueueLog
         "Cannot record attempts for the queue {Path}. Its items are still processed, but failures are not shown and crashes cause no delay. "
         + "Check the ACL and the quota of {Directory}.")]
     public static partial void QueueRecordRefused(this ILogger logger, ZnodePath path, ZnodePath directory, Exception exception);
+
+    [LoggerMessage(3457, LogLevel.Error,
+        "The queue item {Path} is parked after {Failures} failed attempts. Fix the cause and run 'coordination queues retry', or delete the item.")]
+    public static partial void QueueItemParked(this ILogger logger, ZnodePath path, int failures);
+
+    [LoggerMessage(3458, LogLevel.Warning,
+        "A handler of the queue {Path} has not ended within the host's shutdown timeout. Its item will be processed again.")]
+    public static partial void QueueWorkerLate(this ILogger logger, ZnodePath path);
 
     [LoggerMessage(3460, LogLevel.Warning,
         "The name of the queue item {Path} does not fit a {Kind} queue, so this consumer leaves it. "

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// It is not thread-safe. A change stays pending until it is applied, so a refresh can fail or be canceled at any step.
 /// </summary>
 /// <param name="seen">Receives names of the queue's children, and whether those are all of them.</param>
-internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Action<IReadOnlyList<string>, bool> seen)
+internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, RetrySchedule retries, Action<IReadOnlyList<string>, bool> seen)
 {
     private const int BatchSize = 100;
 
@@ -25,7 +25,7 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
         Record = 4,
     }
 
-    public QueueIndex Index { get; } = new(layout.Kind);
+    public QueueIndex Index { get; } = new(layout.Kind, retries);
 
     /// <summary>Notes changed paths. Null means that any znode may have changed.</summary>
     public void Note(IReadOnlyCollection<ZnodePath>? paths)
@@ -51,10 +51,10 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
 
     /// <summary>Takes back an entry that was in use. Unless it was completed, it counts as locked until its lock has been read.</summary>
     /// <param name="isExact">See <see cref="QueueChanges.IsExact"/>.</param>
-    public void Return(BacklogEntry entry, bool isCompleted, bool isExact)
+    public void Return(BacklogEntry entry, ClaimResult result, bool isExact)
     {
-        entry.IsInUse = false;
-        if (isCompleted && Index.Find(entry.Name) == entry)
+        bool hasChanged = entry.Return(result);
+        if (result.IsCompleted && Index.Find(entry.Name) == entry)
         {
             Index.Remove(entry.Name);
             Index.SetLocked(entry.Name, isLocked: false);
@@ -62,11 +62,10 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
         }
 
         Index.SetLocked(entry.Name, isLocked: true);
-        if (isExact || entry.MissedChange)
-            Note(entry.Name, entry.MissedChange ? Parts.Item | Parts.Lock : Parts.Lock);
+        if (isExact || hasChanged)
+            Note(entry.Name, hasChanged ? Parts.Item | Parts.Lock : Parts.Lock);
         else
             _toList |= Parts.Lock;
-        entry.MissedChange = false;
     }
 
     public async Task RefreshAsync(CancellationToken cancellationToken)
@@ -91,10 +90,10 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
 
     private void Note(string name, Parts parts)
     {
-        if (Index.Find(name) is { IsInUse: true } entry)
-            entry.MissedChange |= parts.HasFlag(Parts.Item);
-        else
+        if (Index.Find(name) is not { IsInUse: true } entry)
             _changed[name] = _changed.GetValueOrDefault(name) | parts;
+        else if (parts.HasFlag(Parts.Item))
+            entry.MissChange();
     }
 
     private async Task ListAsync(CancellationToken cancellationToken)
@@ -163,7 +162,14 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
 
         if (unclear.Count == 0)
             return;
-        ZnodePath[] paths = [.. unclear.SelectMany(one => new[] { layout.Locks / one.Name, AttemptRecord.PathOf(layout.Items / one.Name) })];
+
+        // An item that changed together with its lock has almost always been completed, so the same request can read it without a cost.
+        string[] ended = [.. unclear.Where(one => one.Parts.HasFlag(Parts.Item | Parts.Lock) && Index.Find(one.Name) is not null).Select(static one => one.Name)];
+        ZnodePath[] paths =
+        [
+            .. unclear.SelectMany(one => new[] { layout.Locks / one.Name, AttemptRecord.PathOf(layout.Items / one.Name) }),
+            .. ended.Select(name => layout.Items / name),
+        ];
         IReadOnlyList<Znode?>? znodes = null;
         try
         {
@@ -178,7 +184,9 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
 
         // The record of an item that is in work is read again when its lock is gone.
         Znode?[] records = [.. unclear.Select((_, i) => znodes?[2 * i] is null ? znodes?[(2 * i) + 1] : null)];
-        ZnodeStat?[] items = await Task.WhenAll(unclear.Select((one, i) => StatAsync(one.Name, one.Parts, records[i], cancellationToken)));
+        ZnodeStat?[] items = await Task.WhenAll(unclear.Select((one, i) => znodes is not null && Array.IndexOf(ended, one.Name) is >= 0 and var read
+            ? Task.FromResult(znodes[(2 * unclear.Count) + read]?.Stat)
+            : StatAsync(one.Name, one.Parts, records[i], cancellationToken)));
         await Task.WhenAll([.. unclear.Select((one, i) => Apply(one.Name, items[i], records[i]) ? Task.CompletedTask : DeleteAsync(records[i], cancellationToken))]);
     }
 
@@ -199,13 +207,9 @@ internal sealed class QueueMirror(RecipeContext context, QueueLayout layout, Act
 
         if ((stat.Czxid == 0 ? Index.Find(name) : Index.Update(name, stat)) is not { } entry)
             return true;
-        bool isStale = record is not null && AttemptRecord.IsStale(record.Stat, new() { Czxid = entry.Zxids?.Created ?? 0 });
-        entry.Record = isStale ? null : StoredAttempts.Of(record);
-        if (record is not null && entry.Record is { Data.RetryNow: true } && entry.UrgedBy != record.Stat.Mzxid)
-            (entry.IsUrgent, entry.UrgedBy, entry.IsUnreadable, entry.NotBefore) = (true, record.Stat.Mzxid, false, long.MinValue);
-        entry.IsUrgent &= entry.Record is { Data.RetryNow: true };
+        bool isCurrent = entry.SeeRecord(record);
         Index.Place(entry);
-        return !isStale;
+        return isCurrent;
     }
 
     /// <summary>Ignores a failure. The next listing finds the record again.</summary>

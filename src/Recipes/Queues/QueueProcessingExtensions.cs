@@ -9,7 +9,7 @@ public static class QueueProcessingExtensions
     /// <summary>Runs a handler for each item, one at a time, until canceled. A failed item does not stop the others.</summary>
     /// <remarks>
     /// An item is completed if the handler returns and its token is not canceled. If the handler throws, the lock is lost or the completion
-    /// fails, the cause is logged and the item stays in the queue. This call then skips the item for a delay that doubles from a second to
+    /// fails, the cause is logged and the item stays in the queue. This client then skips the item for a delay that doubles from a second to
     /// a minute, so the item loses its order. If you implement <see cref="IQueueItem"/> yourself, your item is disposed after that delay.
     /// An item that has crashed its consumer's process more than once waits for a minute to an hour.
     /// </remarks>
@@ -42,6 +42,6 @@ public static class QueueProcessingExtensions
     {
         ArgumentNullException.ThrowIfNull(queue);
         ArgumentNullException.ThrowIfNull(handler);
-        return new QueueProcessor(handler, logger, TimeProvider.System).RunAsync(queue, cancellationToken);
+        return QueueProcessor.Of(handler, logger, TimeProvider.System).RunAsync(queue, cancellationToken);
     }
 }

@@ -1,44 +1,53 @@
+using System.Diagnostics;
 using Coordination.Client;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
+/// <param name="Handler">Names the handler in the locks of its items, or is null.</param>
+/// <param name="MaxAttempts">See <see cref="QueueWorkerOptions.MaxAttempts"/>.</param>
+internal sealed record ConsumerSettings(string? Handler, int? MaxAttempts)
+{
+    public static readonly ConsumerSettings Default = new(Handler: null, MaxAttempts: null);
+}
+
 /// <summary>One consumer, which runs a handler for each item. An item that it does not complete is delayed, whatever the cause.</summary>
+/// <param name="handler">Processes an item, and returns the delay if it is postponed.</param>
 /// <param name="logger">The caller's logger, or null to use that of each item's client.</param>
 /// <param name="time">The clock for the delays of items that the application implements.</param>
-internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> handler, ILogger? logger, TimeProvider time)
+internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task<TimeSpan?>> handler, ILogger? logger, TimeProvider time)
 {
     // It flows through a decorator of the queue, which a parameter could not.
-    private static readonly AsyncLocal<bool> Taking = new();
+    private static readonly AsyncLocal<ConsumerSettings?> Current = new();
 
-    /// <summary>Whether the caller is the stream of a processor, whose failed and crashed items must be delayed.</summary>
-    public static bool IsTaking => Taking.Value;
+    /// <summary>The settings of the processor whose stream the caller is, or null.</summary>
+    public static ConsumerSettings? Taking => Current.Value;
+
+    public ConsumerSettings Settings { get; init; } = ConsumerSettings.Default;
+
+    /// <summary>Cancels the handler after a stop. Without it, the stop itself does.</summary>
+    public CancellationToken? GraceEnded { get; init; }
+
+    public static QueueProcessor Of(Func<IQueueItem, CancellationToken, Task> handler, ILogger? logger, TimeProvider time) => new(
+        async (item, token) =>
+        {
+            await handler(item, token);
+            return null;
+        },
+        logger,
+        time);
 
     public async Task RunAsync(IDistributedQueue queue, CancellationToken stopping)
     {
         await LeaveContext.Now();
-        Taking.Value = true;
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        Current.Value = Settings;
         IAsyncEnumerable<IQueueItem> items = queue.TakeAsync(stopping)
             ?? throw new InvalidOperationException("The queue returned no stream. If it is a test double, make its TakeAsync return one.");
         await using var held = new HeldItems(time, ReleaseAsync);
         await foreach (IQueueItem item in items.WithCancellation(stopping))
         {
-            Outcome outcome = await ProcessAsync(item, stopping);
-            (item as QueueItem)?.Measure(outcome.Label);
-            if (outcome.Kind is OutcomeKind.Completed or OutcomeKind.Stopped)
-            {
-                await ReleaseAsync(item);
-            }
-            else if (item is QueueItem ownItem)
-            {
-                Report(item, outcome, ownItem.Postpone(outcome.Kind == OutcomeKind.Lost ? null : outcome.Error));
-                await ReleaseAsync(item);
-            }
-            else
-            {
-                Report(item, outcome, held.Hold(item));
-            }
-
+            await AttemptAsync(item, held, stopping);
             stopping.ThrowIfCancellationRequested();
         }
     }
@@ -59,17 +68,46 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
         }
     }
 
-    private async Task<Outcome> ProcessAsync(IQueueItem item, CancellationToken stopping)
+    private async Task AttemptAsync(IQueueItem item, HeldItems held, CancellationToken stopping)
     {
         // The handler may take items from another queue.
-        Taking.Value = false;
+        Current.Value = null;
+        var own = item as QueueItem;
+        Activity? span = own?.StartSpan();
+        Outcome outcome = stopping.IsCancellationRequested ? new(OutcomeKind.Stopped) : await ProcessAsync(item, GraceEnded ?? stopping);
+        own?.Measure(outcome.Label);
+        if (outcome.Kind is OutcomeKind.Completed or OutcomeKind.Stopped)
+        {
+            await ReleaseAsync(item);
+        }
+        else if (own is null)
+        {
+            Report(item, outcome, held.Hold(item, outcome.Delay));
+        }
+        else
+        {
+            if (outcome.Delay is { } delay)
+                own.Postpone(delay);
+            else
+                Report(item, outcome, own.Fail(outcome.Kind == OutcomeKind.Lost ? null : outcome.Error, outcome.Kind == OutcomeKind.Failed));
+            await ReleaseAsync(item);
+        }
+
+        span?.SetTag("coordination.outcome", outcome.Label).SetTag("error.type", outcome.Error?.GetType().FullName)
+            .SetStatus(outcome.Kind is OutcomeKind.Failed or OutcomeKind.Lost or OutcomeKind.NotCompleted ? ActivityStatusCode.Error : ActivityStatusCode.Unset);
+        WorkSpans.Stop(span);
+    }
+
+    private async Task<Outcome> ProcessAsync(IQueueItem item, CancellationToken stopping)
+    {
         try
         {
             // On a mocked item, CreateLinkedTokenSource returns null, because mocking libraries override default interface methods.
             using CancellationTokenSource work = item.CreateLinkedTokenSource(stopping)
                 ?? CancellationTokenSource.CreateLinkedTokenSource(stopping, item.HandleLostToken);
             work.Token.ThrowIfCancellationRequested();
-            await handler(item, work.Token);
+            if (await handler(item, work.Token) is { } delay)
+                return new(OutcomeKind.Postponed, Delay: delay);
             if (item is QueueItem { HasEnded: true })
                 return new(OutcomeKind.Completed);
 
@@ -89,7 +127,8 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
             return new(OutcomeKind.Failed, e);
         }
 
-        return await CompleteAsync(item, stopping);
+        // The end of a grace period must not repeat an item that was finished in time.
+        return await CompleteAsync(item, GraceEnded is null ? stopping : CancellationToken.None);
     }
 
     private void Report(IQueueItem item, Outcome outcome, TimeSpan delay)
@@ -99,7 +138,7 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
             log.QueueItemFailed(item.Path, delay, failure);
         else if (outcome is { Kind: OutcomeKind.NotCompleted, Error: { } rejection })
             log.QueueItemNotCompleted(item.Path, rejection);
-        else
+        else if (outcome.Kind != OutcomeKind.Postponed)
             log.QueueItemLost(item.Path, outcome.Error);
     }
 
@@ -117,13 +156,14 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
 
     private ShieldedLogger LoggerOf(IQueueItem item) => new(logger ?? (item as QueueItem)?.Logger ?? new StandardErrorLogger());
 
-    private readonly record struct Outcome(OutcomeKind Kind, Exception? Error = null)
+    private readonly record struct Outcome(OutcomeKind Kind, Exception? Error = null, TimeSpan? Delay = null)
     {
         public string Label => Kind switch
         {
             OutcomeKind.Completed => "succeeded",
             OutcomeKind.Stopped => "canceled",
             OutcomeKind.Lost => "lost",
+            OutcomeKind.Postponed => "postponed",
             _ => "failed",
         };
     }
@@ -132,6 +172,7 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task> h
     {
         Completed,
         Stopped,
+        Postponed,
         Failed,
         Lost,
         NotCompleted,

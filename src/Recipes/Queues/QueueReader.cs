@@ -4,14 +4,16 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>One consumer's choice of its next item from the shared backlog.</summary>
-/// <param name="delaysItems">Whether failed and crashed items wait and lose their order, as they do for <c>ProcessAsync</c>.</param>
-internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, CrashGate gate, bool delaysItems) : IDisposable
+/// <param name="processor">Null unless the consumer is a processor, whose failed and crashed items wait and lose their order.</param>
+internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, CrashGate gate, ConsumerSettings? processor) : IDisposable
 {
-    private readonly RetrySchedule _retries = new(context.Time);
+    private readonly RetrySchedule _retries = backlog.Retries;
+    private readonly RetryShare _share = new(context.Time);
+    private readonly ClaimBackoff _backoff = new();
+    private volatile bool _delaysItems = processor is not null;
 
-    /// <summary>The crashed items that are due, but wait for the gate.</summary>
-    private readonly HashSet<string> _atGate = new(StringComparer.Ordinal);
-    private volatile bool _delaysItems = delaysItems;
+    /// <summary>Whether other items were free when the latest one was picked.</summary>
+    private bool _hasBacklog;
 
     /// <summary>The latest and the last item of the current pass through the queue.</summary>
     private (BacklogEntry Latest, BacklogEntry Last)? _pass;
@@ -24,6 +26,7 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
     /// <exception cref="ObjectDisposedException">The client is disposed.</exception>
     public async Task<QueueItem> NextAsync(CancellationToken cancellationToken)
     {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         await context.StandByUnderBuildToolAsync(cancellationToken);
         while (true)
         {
@@ -32,11 +35,13 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
                 (Task changed, long started) = (backlog.Changed, context.Time.GetTimestamp());
                 if (await backlog.PickAsync(Pick, cancellationToken) is not { } entry)
                 {
-                    await WaitAsync(_atGate.Count > 0 ? Task.WhenAny(changed, gate.Free) : changed, started, cancellationToken);
+                    _backoff.Reset();
+                    await WaitAsync(_delaysItems && _retries.WaitsAtGate ? Task.WhenAny(changed, gate.Free) : changed, started, cancellationToken);
                 }
                 else if (await TryTakeAsync(entry, cancellationToken) is { } item)
                 {
-                    _retries.Delivered();
+                    _backoff.Won();
+                    _share.Delivered();
                     return item;
                 }
             }
@@ -48,13 +53,18 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
         }
     }
 
-    public void Dispose() => backlog.Leave(_retries);
+    public void Dispose() => backlog.Leave();
 
     private async Task<QueueItem?> TryTakeAsync(BacklogEntry entry, CancellationToken cancellationToken)
     {
         try
         {
-            return await ClaimOf(entry).TryTakeAsync(cancellationToken);
+            long started = context.Time.GetTimestamp();
+            ItemClaim claim = new(context, backlog, AttemptAt(entry));
+            QueueItem? item = await claim.TryTakeAsync(cancellationToken);
+            if (claim.IsLost && _hasBacklog)
+                await Task.Delay(_backoff.Lost(context.Time.GetElapsedTime(started)), context.Time, cancellationToken);
+            return item;
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.QuotaExceeded)
         {
@@ -66,39 +76,27 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
         }
     }
 
-    private ItemClaim ClaimOf(BacklogEntry entry) => new(context, backlog, entry, _delaysItems ? gate : null)
+    private ItemAttempt AttemptAt(BacklogEntry entry) => new(context, backlog, entry, _delaysItems ? gate : null)
     {
-        Postpone = lasted =>
+        Settings = processor ?? ConsumerSettings.Default,
+        MayOvertake = UntilOvertaking(entry) == TimeSpan.Zero,
+        Postponed = lasted =>
         {
             _delaysItems = true;
-            TimeSpan delay = _retries.Postpone(entry.Name, lasted);
-            backlog.Post(mirror =>
-            {
-                entry.HasFailed = true;
-                if (mirror.Index.Find(entry.Name) == entry)
-                    mirror.Index.Place(entry);
-                else
-                    _retries.Forget(entry.Name);
-            });
-            return delay;
+            _share.PutOthersFirst(lasted);
         },
     };
 
     private BacklogEntry? Pick(QueueIndex index)
     {
+        _hasBacklog = index.Free.Count > 1;
         if (!_delaysItems)
             return IfDue(backlog.Layout.Kind is QueueKind.Priority or QueueKind.Delay ? index.FirstFree : NextOfPass(index));
 
-        index.Subscribe(_retries);
-        _retries.EndAttempt();
+        _share.EndAttempt();
         if (gate.Free.IsCompleted)
-        {
-            foreach (string name in _atGate)
-                _retries.Offer(name);
-            _atGate.Clear();
-        }
-
-        return (_retries.GoesFirst ? NextRetry(index) : null) ?? IfDue(index.FirstUntried) ?? NextRetry(index);
+            _retries.OpenGate();
+        return (_share.RetryGoesFirst ? NextRetry(index) : null) ?? IfDue(index.FirstUntried) ?? NextRetry(index);
     }
 
     /// <summary>Finishes a pass before it starts over, so that an item which is released again and again cannot block the others.</summary>
@@ -120,23 +118,28 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
 
             long now = context.Time.GetTimestamp();
             TimeSpan wait = entry.NotBefore > now ? context.Time.GetElapsedTime(now, entry.NotBefore) : UntilDue(entry);
-            if (wait > TimeSpan.Zero)
+            bool isAtGate = wait <= TimeSpan.Zero && entry.Record is { Data.Crashes: > 0 } && !gate.Free.IsCompleted;
+            if (isAtGate)
             {
-                _retries.Defer(name, wait);
+                entry.WaitAtGate(now);
+                wait = UntilOvertaking(entry);
             }
-            else if (entry.Record is { Data.Crashes: > 0 } && !gate.Free.IsCompleted)
+
+            if (wait <= TimeSpan.Zero)
             {
-                _atGate.Add(name);
-            }
-            else
-            {
-                _retries.BeginRetry();
+                _share.BeginRetry();
                 return entry;
             }
+
+            _retries.Defer(name, wait, isAtGate);
         }
 
         return null;
     }
+
+    private TimeSpan UntilOvertaking(BacklogEntry entry) => entry is { Record.Data.Crashes: 1, AtGateSince: { } since }
+        ? TimeSpan.FromTicks(Math.Max(0, (CrashGate.MaxWait - context.Time.GetElapsedTime(since)).Ticks))
+        : QueueBacklog.ListingInterval;
 
     private BacklogEntry? IfDue(BacklogEntry? entry)
     {
@@ -150,7 +153,7 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
 
     private async Task WaitAsync(Task changed, long started, CancellationToken cancellationToken)
     {
-        TimeSpan limit = _retries.UntilNext is { } retry && retry < _untilDue ? retry : _untilDue;
+        TimeSpan limit = _delaysItems && _retries.UntilNext is { } retry && retry < _untilDue ? retry : _untilDue;
         using CancellationTokenSource timer = new(limit, context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);
 

@@ -1,7 +1,6 @@
 namespace Coordination.Recipes;
 
-/// <summary>The items that have failed or crashed, and when one consumer tries each of them again.</summary>
-/// <remarks>It is thread-safe, because a decorator of the queue can take the next item while the previous one is being processed.</remarks>
+/// <summary>The items that have failed or crashed, and when the consumers of one client try each of them again.</summary>
 internal sealed class RetrySchedule(TimeProvider time)
 {
     private static readonly Backoff Delays = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
@@ -13,20 +12,16 @@ internal sealed class RetrySchedule(TimeProvider time)
     private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<string, Retry> _byName = new(StringComparer.Ordinal);
     private readonly SortedSet<Retry> _byDueTime = new(ByDueTime);
-    private TimeSpan _othersFirstUntil;
-    private TimeSpan? _retryStartedAt;
-    private bool _followsRetry;
+    private readonly HashSet<string> _atGate = new(StringComparer.Ordinal);
+    private long _completions;
 
-    /// <summary>
-    /// Whether a due retry precedes the untried items. After a retry or a failure, those come first for as long as it lasted, and one of
-    /// them follows each retry. Retries therefore get at most half of a busy consumer's attempts and time, and are not delayed forever.
-    /// </summary>
-    public bool GoesFirst
+    /// <summary>Whether a crashed item is due, but waits for the <see cref="CrashGate"/>.</summary>
+    public bool WaitsAtGate
     {
         get
         {
             lock (_gate)
-                return !_followsRetry && Now >= _othersFirstUntil;
+                return _atGate.Count > 0;
         }
     }
 
@@ -50,57 +45,47 @@ internal sealed class RetrySchedule(TimeProvider time)
     /// <summary>Returns the delay after a failure. <paramref name="previous"/> is zero for an item's first failure.</summary>
     public static TimeSpan DelayAfter(TimeSpan previous) => Delays.After(previous, lasted: TimeSpan.Zero);
 
-    public void BeginRetry()
-    {
-        lock (_gate)
-            _retryStartedAt = Now;
-    }
+    public void CountCompletion() => Interlocked.Increment(ref _completions);
 
-    /// <summary>Notes that the picked item has reached the application.</summary>
-    public void Delivered()
-    {
-        lock (_gate)
-            _followsRetry = _retryStartedAt is not null;
-    }
-
-    /// <summary>Ends the latest attempt, whose time includes the round trips that locked and released its item.</summary>
-    public void EndAttempt()
-    {
-        lock (_gate)
-        {
-            if (_retryStartedAt is { } start)
-                PutOthersFirst(Now - start);
-            _retryStartedAt = null;
-        }
-    }
-
-    /// <summary>Makes a free item due, unless this consumer is delaying it.</summary>
+    /// <summary>Makes a free item due, unless it is being delayed.</summary>
     public void Offer(string name)
     {
         lock (_gate)
         {
             Retry? retry = _byName.GetValueOrDefault(name);
             if (retry is null or { IsOverdue: true })
-                Schedule(new(name, retry?.Delay ?? TimeSpan.Zero, Now));
+                Move(name, Now);
         }
     }
 
     /// <summary>Skips an item for a time, without counting a failure.</summary>
-    public void Defer(string name, TimeSpan wait)
-    {
-        lock (_gate)
-            Schedule(new(name, _byName.GetValueOrDefault(name)?.Delay ?? TimeSpan.Zero, Now + wait));
-    }
-
-    /// <summary>Records a failed attempt and returns the delay until the next one.</summary>
-    public TimeSpan Postpone(string name, TimeSpan lasted)
+    /// <param name="isAtGate">Whether <see cref="OpenGate"/> ends the wait early.</param>
+    public void Defer(string name, TimeSpan wait, bool isAtGate = false)
     {
         lock (_gate)
         {
-            TimeSpan delay = DelayAfter(_byName.GetValueOrDefault(name)?.Delay ?? TimeSpan.Zero);
-            Schedule(new(name, delay, Now + delay));
-            PutOthersFirst(lasted);
-            return delay;
+            Move(name, Now + wait);
+            if (isAtGate)
+                _atGate.Add(name);
+        }
+    }
+
+    public void OpenGate()
+    {
+        lock (_gate)
+            Array.ForEach([.. _atGate], name => Move(name, Now));
+    }
+
+    /// <summary>Records a failed attempt.</summary>
+    /// <returns>The delay until the next one, and whether another item has been completed since the first failure of this one.</returns>
+    public (TimeSpan Delay, bool HaveOthersSucceeded) Fail(string name)
+    {
+        lock (_gate)
+        {
+            Retry? before = _byName.GetValueOrDefault(name);
+            (TimeSpan delay, long completions) = (DelayAfter(before?.Delay ?? TimeSpan.Zero), Interlocked.Read(ref _completions));
+            Schedule(new(name, delay, Now + delay) { CompletionsBefore = before?.CompletionsBefore ?? completions });
+            return (delay, before?.CompletionsBefore < completions);
         }
     }
 
@@ -125,7 +110,8 @@ internal sealed class RetrySchedule(TimeProvider time)
             Remove(name);
     }
 
-    private void PutOthersFirst(TimeSpan lasted) => _othersFirstUntil = new(Math.Max(_othersFirstUntil.Ticks, (Now + lasted).Ticks));
+    private void Move(string name, TimeSpan due) =>
+        Schedule(_byName.GetValueOrDefault(name) is { } known ? known with { Due = due, IsOverdue = false } : new(name, TimeSpan.Zero, due));
 
     private void Schedule(Retry retry)
     {
@@ -138,7 +124,12 @@ internal sealed class RetrySchedule(TimeProvider time)
     {
         if (_byName.Remove(name, out Retry? retry))
             _byDueTime.Remove(retry);
+        _atGate.Remove(name);
     }
 
-    private sealed record Retry(string Name, TimeSpan Delay, TimeSpan Due, bool IsOverdue = false);
+    private sealed record Retry(string Name, TimeSpan Delay, TimeSpan Due, bool IsOverdue = false)
+    {
+        /// <summary>The number of completed items at this item's first failure, or null before it.</summary>
+        public long? CompletionsBefore { get; init; }
+    }
 }

@@ -59,7 +59,7 @@ internal sealed class QueueConsumer(ICoordinationClient client, QueueKind kind =
         IDistributedQueue queue = new DistributedQueue(new(client, _logger, RecipeMetrics.Shared, Time), Path, new() { Kind = kind }) { CrashGate = Gate };
         Running = decorate is null
             ? queue.ProcessAsync(HandleAsync, _stop.Token)
-            : new QueueProcessor(HandleAsync, _logger, Time).RunAsync(decorate(queue), _stop.Token);
+            : QueueProcessor.Of(HandleAsync, _logger, Time).RunAsync(decorate(queue), _stop.Token);
         return this;
     }
 

@@ -10,8 +10,8 @@ public sealed class QueueKindTests
 
     [Theory]
     [InlineData("queue-0000000001", "Fifo Priority Delay Identified")]
-    [InlineData("queue-1000000050000000001", "Priority")]
-    [InlineData("queue-0FFFFFFFF0000000001", "Priority")]
+    [InlineData("queue-1000000050000000001", "Fifo Priority")]
+    [InlineData("queue-0FFFFFFFF0000000001", "Fifo Priority")]
     [InlineData("queue-|18BCFE56800|0000000001", "Delay Identified")]
     [InlineData("queue-|FFFFFFFFFFFFFFFF|0000000001", "Delay Identified")]
     [InlineData("queue-|42|0000000001", "Identified")]
@@ -20,7 +20,7 @@ public sealed class QueueKindTests
     [InlineData("qn-0000000001", "Simple")]
     [InlineData("queue-|0000000001", "")]
     [InlineData("queue--2147483648", "Fifo Priority Delay Identified")]
-    [InlineData("queue-100000005-2147483648", "Priority")]
+    [InlineData("queue-100000005-2147483648", "Fifo Priority")]
     public void A_name_fits_the_kinds_that_can_write_it(string name, string kinds) =>
         Assert.Equal(kinds, string.Join(' ', Enum.GetValues<QueueKind>().Where(kind => QueueItemName.DueAtOf(kind, name) is not null)));
 

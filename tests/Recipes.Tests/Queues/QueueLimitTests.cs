@@ -95,6 +95,28 @@ public sealed class QueueLimitTests
         Assert.Contains(3456, consumer.Events);
     }
 
+    [Fact]
+    public async Task A_full_quota_drops_the_record_of_a_parked_item_last()
+    {
+        const string quota = "/zookeeper/quota/queues";
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Configure = static options => options.EnforceQuota = true });
+        await using var client = FrozenTime.CreateClient(server.ConnectionString);
+        await PutAsync(client, QueueKind.Fifo, "parked", "crashed");
+        await client.CreateAsync(Locks);
+        AttemptRecord[] records = [new() { Failures = 1, IsParked = true }, new() { Crashes = 1 }];
+        foreach ((string name, AttemptRecord record) in (await RecipeFixture.ChildrenAsync(client, Path)).Zip(records))
+            await client.CreateAsync(AttemptRecord.PathOf($"{Path}/{name}"), record.ToBytes(), new() { CreateParents = true });
+        await client.CreateOrSetAsync($"{quota}/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=8");
+        await client.CreateOrSetAsync($"{quota}/zookeeper_stats", "count=0,bytes=0");
+        await using QueueConsumer consumer = new QueueConsumer(client).Start();
+
+        await consumer.Time.AdvanceUntilAsync(RecipeFixture.UntilChildrenAsync(client, Path, 1), TimeSpan.FromMilliseconds(100));
+
+        Assert.Equal(["crashed"], consumer.Attempts);
+        Assert.Equal(["of-queue-0000000000"], await RecipeFixture.ChildrenAsync(client, Records));
+        Assert.Contains(3456, consumer.Events);
+    }
+
     /// <summary>The handler takes no time, so the round trips are all that an attempt costs.</summary>
     [Theory]
     [InlineData(0)]

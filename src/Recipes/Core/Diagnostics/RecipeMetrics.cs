@@ -28,6 +28,7 @@ internal sealed class RecipeMetrics
     private static readonly ConcurrentDictionary<string, long> Failing = new(StringComparer.Ordinal);
     private static readonly ConcurrentDictionary<string, long> Owned = new(StringComparer.Ordinal);
     private static readonly ConcurrentDictionary<ZnodePath, int> Depths = new();
+    private static readonly ConcurrentDictionary<ZnodePath, double> Ages = new();
     private static readonly ConcurrentDictionary<string, bool> QueueNames = new(StringComparer.Ordinal);
 
     private static readonly SharedMeter<Instruments> WithoutHost = new(MeterName, static meter => new(meter), MayHaveCollector);
@@ -63,11 +64,22 @@ internal sealed class RecipeMetrics
     private static bool MayHaveCollector() => AssemblyLoadContext.GetLoadContext(typeof(RecipeMetrics).Assembly)!.Assemblies
         .Any(static assembly => assembly.GetName().Name == "Microsoft.Extensions.Diagnostics.Testing");
 
+    public bool ObservesQueueAge => Current?.QueueAge.Enabled == true;
+
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
 
     public static void SetQueueDepth(ZnodePath queue, int depth) => Depths[queue] = depth;
 
     public static void RemoveQueueDepth(ZnodePath queue) => Depths.TryRemove(queue, out _);
+
+    /// <param name="age">Null if it is not known.</param>
+    public static void SetQueueAge(ZnodePath queue, TimeSpan? age)
+    {
+        if (age is { TotalSeconds: var seconds })
+            Ages[queue] = seconds;
+        else
+            Ages.TryRemove(queue, out _);
+    }
 
     /// <summary>Records the duration of a wait. <paramref name="recipe"/> is one of <see cref="RecipeNames"/>.</summary>
     public void Waited(string recipe, bool acquired, TimeSpan elapsed) =>
@@ -182,6 +194,13 @@ internal sealed class RecipeMetrics
                 .Select(static queues => new Measurement<long>(queues.Sum(static queue => queue.Value), queues.Key)),
             "{item}",
             "Number of items in a queue when a consumer of this instance last looked for one.");
+
+        public Instrument QueueAge { get; } = meter.CreateObservableGauge(
+            "coordination.queue.oldest.age",
+            static () => Ages.GroupBy(static queue => QueueTag(queue.Key))
+                .Select(static queues => new Measurement<double>(queues.Max(static queue => queue.Value), queues.Key)),
+            "s",
+            "Time for which the oldest item that waits in a worker's queue has been due.");
 
         public Instrument FailingWork { get; } = meter.CreateObservableUpDownCounter(
             "coordination.work.failing",

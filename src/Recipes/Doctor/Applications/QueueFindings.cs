@@ -8,18 +8,25 @@ internal static class QueueFindings
 {
     public static Finding? Check(QueueStatus queue)
     {
-        QueueItemStatus[] items = [.. queue.Failing.Where(static item => item.KeepsFailing)];
+        QueueItemStatus[] items = [.. queue.Failing.Where(static item => item.KeepsFailing).OrderByDescending(static item => item.IsParked)];
         if (items is not [var worst, ..])
             return null;
 
         string count = (queue.Unchecked > 0 ? "At least " : "") + Count(items.Length, "item");
-        string text = $"{count} {(items.Length == 1 ? "keeps" : "keep")} failing. {Clip(worst.Path.Name)} has had {Attempts(worst)}.";
+        int parked = items.Count(static item => item.IsParked);
+        string text = $"{count} {(items.Length == 1 ? "keeps" : "keep")} failing{(parked > 0 ? Invariant($" ({parked:N0} parked)") : "")}. "
+            + $"{Clip(worst.Path.Name)} {(worst.IsParked ? "is parked after" : "has had")} {Attempts(worst)}.";
         return RecipeFindings.Found("queues", queue.Path.Value, text, isSevere: true) with
         {
             Path = queue.Path.Value,
             Since = items.Min(static item => item.FirstAttempt),
         };
     }
+
+    public static IEnumerable<Finding> OtherKinds(QueueStatus queue) =>
+        from left in queue.OfOtherKind
+        let text = $"A consumer of a {left.Expected} queue leaves {Count(left.Names.Length, "item")} of another kind, such as {Clip(left.Names[0])}."
+        select RecipeFindings.Found("queues", queue.Path.Value, text, isSevere: true) with { Path = queue.Path.Value };
 
     /// <summary>Says what the status of a queue leaves out, or returns null.</summary>
     public static string? Gap(QueueStatus queue) => queue.Problem is { } problem ? $"{queue.Path} was not checked. {problem}"

@@ -1,29 +1,30 @@
 using Coordination.Client;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
+/// <summary>Work that a <see cref="WorkHost{TWork}"/> runs.</summary>
+internal interface IHostedWork
+{
+    RecipeContext Context { get; }
+
+    /// <summary>Returns a task that ends when the work has stopped.</summary>
+    Task Start(CancellationToken stopping);
+
+    /// <summary>Logs that the host no longer waits for the work.</summary>
+    void ReportLate();
+}
+
 /// <summary>
-/// Runs all jobs of an application. The jobs start after all hosted services (such as a database migration) have started, and stop before
-/// any hosted service stops.
+/// Runs all jobs, or all queue workers, of an application. They start after all hosted services (such as a database migration) have started,
+/// and stop before any hosted service stops.
 /// </summary>
-internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLifetime lifetime) : IHostedLifecycleService, IDisposable
+internal sealed class WorkHost<TWork>(IEnumerable<TWork> runners, IHostApplicationLifetime lifetime) : IHostedLifecycleService, IDisposable
+    where TWork : class, IHostedWork
 {
     // Stop on ApplicationStopping, because other services can take a long time to stop before the host calls this class's StoppingAsync.
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
-    private (JobRunner Runner, Task Loop)[] _running = [];
-
-    /// <summary>Reads <c>HostOptions</c> by name, because a reference to its package would force that version on every application.</summary>
-    public static TimeSpan ShutdownTimeoutOf(IServiceProvider services)
-    {
-        const string HostOptions = "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";
-        Type? service = Type.GetType($"Microsoft.Extensions.Options.IOptions`1[[{HostOptions}]], Microsoft.Extensions.Options");
-        object? timeout = service is not null && services.GetService(service) is IOptions<object> options
-            ? Type.GetType(HostOptions)?.GetProperty("ShutdownTimeout")?.GetValue(options.Value)
-            : null;
-        return timeout as TimeSpan? ?? TimeSpan.FromSeconds(30);
-    }
+    private (TWork Runner, Task Loop)[] _running = [];
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -39,14 +40,14 @@ internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLi
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        foreach ((JobRunner runner, _) in _running)
+        foreach ((TWork runner, _) in _running)
             runner.Context.Cleanups.BeginShutdown();
         await _stop.CancelAsync();
-        foreach ((JobRunner runner, Task loop) in _running)
+        foreach ((TWork runner, Task loop) in _running)
         {
             await loop.WaitAsync(cancellationToken).ConfigureAwait(RetryRules.NoThrow);
             if (!loop.IsCompleted)
-                runner.Context.Logger.JobLate(runner.Name);
+                runner.ReportLate();
         }
     }
 
