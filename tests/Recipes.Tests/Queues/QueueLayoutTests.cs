@@ -81,7 +81,7 @@ public sealed class QueueLayoutTests
 
     private static IEnumerable<string> Names(QueueKind kind, params string[] names)
     {
-        var index = new QueueIndex(kind);
+        var index = new QueueIndex(kind, new(TimeProvider.System));
         foreach (string name in names)
             index.Add(name);
         while (index.FirstFree is { } first)

@@ -292,9 +292,11 @@ public sealed partial class QueueWorkerTests : IAsyncLifetime
             _seen.Enqueue(message);
             return message.Value.Id < 0 ? throw new FormatException() : work?.Invoke(message, token) ?? Task.CompletedTask;
         });
-        ICoordinationBuilder coordination = builder.Services.AddCoordination(_server.ConnectionString).UseTestClock(_time)
+        ICoordinationBuilder coordination = builder.Services.AddCoordination(_server.ConnectionString).UseTestClock()
             .AddQueueWorker<Conversion, Converter>(name, configure);
         add?.Invoke(coordination);
+        builder.Services.AddSingleton(
+            s => new RecipeContext(s.GetRequiredService<ICoordinationClient>(), s.RecipesLog(), new(s.GetRequiredService<IMeterFactory>()), _time));
         IHost host = builder.Build();
         _hosts.Add(host);
         await host.StartAsync();
