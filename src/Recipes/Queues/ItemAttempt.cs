@@ -161,7 +161,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
         return true;
     }
 
-    private Task ShareAsync(CancellationToken cancellationToken)
+    private Task<bool> ShareAsync(CancellationToken cancellationToken)
     {
         _isShared = true;
         return AttemptRecord.UpdateAsync(context.Client, ItemPath, record => record.Running == _id ? record with { IsShared = true } : null, cancellationToken);

@@ -42,11 +42,24 @@ internal sealed class QueueWorker(
 
     public void ReportLate() => context.Logger.QueueWorkerLate(queue.Path);
 
+    private static async Task<TimeSpan?> TryReadAgeAsync(DistributedQueue queue, CancellationToken stopping)
+    {
+        try
+        {
+            return await queue.ReadOldestAgeAsync(stopping);
+        }
+        catch (Exception e) when (e is CoordinationException or TimeoutException)
+        {
+            return null;
+        }
+    }
+
     private async Task RunAsync(CancellationToken stopping)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
-        using CancellationTokenSource grace = new(Timeout.InfiniteTimeSpan, context.Time);
-        await using CancellationTokenRegistration onStop = stopping.UnsafeRegister(_ => grace.CancelAfter(gracePeriod), state: null);
+        using CancellationTokenSource grace = new();
+        await using ITimer timer = context.Time.CreateTimer(state => _ = grace.CancelAsync(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await using CancellationTokenRegistration onStop = stopping.UnsafeRegister(_ => timer.Change(gracePeriod, Timeout.InfiniteTimeSpan), state: null);
         using BackgroundLoop loop = context.Loop($"Processing {queue.Path}");
         var processor = new QueueProcessor(handle, context.Logger, context.Time) { Settings = settings, GraceEnded = grace.Token };
         Task all = Task.WhenAll(Enumerable.Range(0, concurrency).Select(_ => ConsumeAsync(processor, loop, stopping)).Append(MeasureAsync(stopping)));
@@ -78,11 +91,7 @@ internal sealed class QueueWorker(
         try
         {
             while (queue is DistributedQueue own && await timer.WaitForNextTickAsync(stopping))
-            {
-                Task<TimeSpan> age = context.Metrics.ObservesQueueAge ? own.ReadOldestAgeAsync(stopping) : Task.FromCanceled<TimeSpan>(new(canceled: true));
-                await ((Task)age).ConfigureAwait(RetryRules.NoThrow);
-                RecipeMetrics.SetQueueAge(queue.Path, age.IsCompletedSuccessfully ? await age : null);
-            }
+                RecipeMetrics.SetQueueAge(queue.Path, context.Metrics.ObservesQueueAge ? await TryReadAgeAsync(own, stopping) : null);
         }
         finally
         {
