@@ -157,7 +157,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
             return false;
 
         _isShared |= others.Length > 0;
-        await Task.WhenAll(others.Where(static other => !other._isShared).Select(other => other.ShareAsync(cancellationToken))).ConfigureAwait(RetryRules.NoThrow);
+        Task marking = Task.WhenAll(others.Where(static other => !other._isShared).Select(other => other.ShareAsync(cancellationToken)));
+        await marking.ConfigureAwait(RetryRules.NoThrow);
         return true;
     }
 
