@@ -54,6 +54,6 @@ internal static class WorkChecks
     private static Finding ForDoctor(Finding found) => new(
         found.Severity == Severity.Note ? Severity.Note : Severity.Warning,
         found.Check,
-        $"{found.Subject}: {found.Message} This began at {Formats.Time(found.Since.GetValueOrDefault())}.",
+        $"{found.Subject}: {found.Message}" + (found.Since is { } since ? $" This began at {Formats.Time(since)}." : ""),
         $"See 'coordination {(found.Check == "elections" ? "leaders" : "partitions")}' and the logs of those instances.");
 }

@@ -42,7 +42,7 @@ internal sealed class QueueActions(QueueSurvey queues)
                 Client, queue / name, static record => record.IsParked ? record.Retried() : null, cancellationToken)))).Count(static isRetried => isRetried);
         }
 
-        return count;
+        return count > 0 ? count : throw Conflict(queue, $"No item of a queue at {queue} is parked. Nothing was changed.");
     }
 
     /// <summary>Deletes an item, and returns a message for the operator. An item in work needs <paramref name="force"/>.</summary>

@@ -59,9 +59,9 @@ internal sealed class JobRunner : IHostedWork
 
     private string InstanceName => _rules.InstanceName + _applications.Suffix;
 
-    /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
     public void ReportLate() => _context.Logger.JobLate(Name);
 
+    /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
     public Task Start(CancellationToken stopping)
     {
         // With a test clock, schedule the first run from this moment. The test may advance its clock before the job record is created, and

@@ -19,6 +19,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     private static readonly CreateOptions Container = new() { Kind = CreateKind.Container };
 
     private readonly string _id = Guid.NewGuid().ToString("N");
+    private readonly long _stamp = backlog.Retries.NextStamp();
+    private readonly long _began = context.Time.GetTimestamp();
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _returned = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile StoredAttempts? _stored = entry.Record;
@@ -41,8 +43,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
 
     public required ConsumerSettings Settings { get; init; }
 
-    /// <summary>Whether the item has waited for the gate long enough.</summary>
-    public required bool MayOvertake { get; init; }
+    /// <summary>Whether the item has waited for the gate as long as it may.</summary>
+    public required bool IsOverdue { get; init; }
 
     /// <summary>Is told how long the attempt lasted, if the item is left for later.</summary>
     public required Action<TimeSpan> Postponed { get; init; }
@@ -55,6 +57,8 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     public bool HasRecord => _stored is not null;
 
     public int Number => (_stored?.Data.Attempts ?? 0) + 1;
+
+    public TimeSpan Age => context.Time.GetElapsedTime(_began);
 
     public Task Returned => _returned.Task;
 
@@ -137,7 +141,11 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     public void Return(bool isCompleted = false)
     {
         if (isCompleted)
+        {
             _trace = Trace.None;
+            backlog.Retries.Succeed(_stamp);
+        }
+
         if (_returned.TrySetResult())
             backlog.Return(entry, Result with { Record = _stored, IsCompleted = isCompleted });
     }
@@ -151,9 +159,9 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
     }
 
     /// <summary>Passes the gate, and marks every attempt that does not have it alone.</summary>
-    private async Task<bool> TryEnterAsync(CrashGate crashGate, bool overtakes, CancellationToken cancellationToken)
+    private async Task<bool> TryEnterAsync(CrashGate crashGate, AttemptRecord record, CancellationToken cancellationToken)
     {
-        if (crashGate.TryEnter(this, overtakes) is not { } others)
+        if (crashGate.TryEnter(this, mayOvertake: record.Crashes == 1, isUrgent: record.RetryNow || (record.Crashes == 1 && IsOverdue)) is not { } others)
             return false;
 
         _isShared |= others.Length > 0;
@@ -188,8 +196,7 @@ internal sealed class ItemAttempt(RecipeContext context, QueueBacklog backlog, B
             Result = Result with { NotBefore = context.Time.GetTimestamp() + (long)((wait < Recheck ? wait : Recheck).TotalSeconds * context.Time.TimestampFrequency) };
 
         // An operator's request passes a taken gate, because the handler that has the gate may hang.
-        bool starts = wait <= TimeSpan.Zero && (record.Crashes == 0 || gate is null
-            || await TryEnterAsync(gate, record.RetryNow || (MayOvertake && record.Crashes == 1), cancellationToken));
+        bool starts = wait <= TimeSpan.Zero && (record.Crashes == 0 || gate is null || await TryEnterAsync(gate, record, cancellationToken));
         if (!starts && !hasCrashed)
             return false;
 

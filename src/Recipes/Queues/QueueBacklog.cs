@@ -128,8 +128,6 @@ internal sealed class QueueBacklog
 
     public void Return(BacklogEntry entry, ClaimResult result)
     {
-        if (result.IsCompleted)
-            Retries.CountCompletion();
         _posted.Enqueue(mirror => mirror.Return(entry, result, _changes.IsExact));
         Signal();
     }

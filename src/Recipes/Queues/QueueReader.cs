@@ -79,7 +79,7 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
     private ItemAttempt AttemptAt(BacklogEntry entry) => new(context, backlog, entry, _delaysItems ? gate : null)
     {
         Settings = processor ?? ConsumerSettings.Default,
-        MayOvertake = UntilOvertaking(entry) == TimeSpan.Zero,
+        IsOverdue = UntilOverdue(entry) <= TimeSpan.Zero,
         Postponed = lasted =>
         {
             _delaysItems = true;
@@ -122,7 +122,7 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
             if (isAtGate)
             {
                 entry.WaitAtGate(now);
-                wait = UntilOvertaking(entry);
+                wait = entry.Record!.Data.Crashes == 1 ? new(Math.Min(UntilOverdue(entry).Ticks, gate.UntilNextTurn.Ticks)) : QueueBacklog.ListingInterval;
             }
 
             if (wait <= TimeSpan.Zero)
@@ -137,9 +137,7 @@ internal sealed class QueueReader(RecipeContext context, QueueBacklog backlog, C
         return null;
     }
 
-    private TimeSpan UntilOvertaking(BacklogEntry entry) => entry is { Record.Data.Crashes: 1, AtGateSince: { } since }
-        ? TimeSpan.FromTicks(Math.Max(0, (CrashGate.MaxWait - context.Time.GetElapsedTime(since)).Ticks))
-        : QueueBacklog.ListingInterval;
+    private TimeSpan UntilOverdue(BacklogEntry entry) => CrashGate.MaxWait - (entry.AtGateSince is { } since ? context.Time.GetElapsedTime(since) : default);
 
     private BacklogEntry? IfDue(BacklogEntry? entry)
     {

@@ -15,7 +15,7 @@ public sealed class QueueWorkerOptions : BindableOptions
     /// Gets or sets after how many failures of its handler or its deserialization an item is parked. The default, <see langword="null"/>,
     /// parks no item.
     /// </summary>
-    /// <remarks>An instance parks an item only if it has completed another one since it first failed on that item.</remarks>
+    /// <remarks>An instance parks an item only if it has begun and completed another one since it first failed on that item.</remarks>
     public int? MaxAttempts { get; set; }
 
     /// <summary>

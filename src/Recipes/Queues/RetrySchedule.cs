@@ -13,7 +13,10 @@ internal sealed class RetrySchedule(TimeProvider time)
     private readonly Dictionary<string, Retry> _byName = new(StringComparer.Ordinal);
     private readonly SortedSet<Retry> _byDueTime = new(ByDueTime);
     private readonly HashSet<string> _atGate = new(StringComparer.Ordinal);
-    private long _completions;
+    private long _stamps;
+
+    /// <summary>The stamp of the latest attempt to begin, of those that completed their item.</summary>
+    private long _latestSuccess;
 
     /// <summary>Whether a crashed item is due, but waits for the <see cref="CrashGate"/>.</summary>
     public bool WaitsAtGate
@@ -45,7 +48,14 @@ internal sealed class RetrySchedule(TimeProvider time)
     /// <summary>Returns the delay after a failure. <paramref name="previous"/> is zero for an item's first failure.</summary>
     public static TimeSpan DelayAfter(TimeSpan previous) => Delays.After(previous, lasted: TimeSpan.Zero);
 
-    public void CountCompletion() => Interlocked.Increment(ref _completions);
+    /// <summary>Returns a number that orders the beginnings and failures of attempts.</summary>
+    public long NextStamp() => Interlocked.Increment(ref _stamps);
+
+    public void Succeed(long began)
+    {
+        lock (_gate)
+            _latestSuccess = Math.Max(_latestSuccess, began);
+    }
 
     /// <summary>Makes a free item due, unless it is being delayed.</summary>
     public void Offer(string name)
@@ -77,15 +87,15 @@ internal sealed class RetrySchedule(TimeProvider time)
     }
 
     /// <summary>Records a failed attempt.</summary>
-    /// <returns>The delay until the next one, and whether another item has been completed since the first failure of this one.</returns>
+    /// <returns>The delay until the next one, and whether another item has been begun and completed since the first failure of this one.</returns>
     public (TimeSpan Delay, bool HaveOthersSucceeded) Fail(string name)
     {
         lock (_gate)
         {
             Retry? before = _byName.GetValueOrDefault(name);
-            (TimeSpan delay, long completions) = (DelayAfter(before?.Delay ?? TimeSpan.Zero), Interlocked.Read(ref _completions));
-            Schedule(new(name, delay, Now + delay) { CompletionsBefore = before?.CompletionsBefore ?? completions });
-            return (delay, before?.CompletionsBefore < completions);
+            TimeSpan delay = DelayAfter(before?.Delay ?? TimeSpan.Zero);
+            Schedule(new(name, delay, Now + delay) { FirstFailure = before?.FirstFailure ?? NextStamp() });
+            return (delay, before?.FirstFailure < _latestSuccess);
         }
     }
 
@@ -129,7 +139,7 @@ internal sealed class RetrySchedule(TimeProvider time)
 
     private sealed record Retry(string Name, TimeSpan Delay, TimeSpan Due, bool IsOverdue = false)
     {
-        /// <summary>The number of completed items at this item's first failure, or null before it.</summary>
-        public long? CompletionsBefore { get; init; }
+        /// <summary>The stamp of the item's first failure, or null before it.</summary>
+        public long? FirstFailure { get; init; }
     }
 }

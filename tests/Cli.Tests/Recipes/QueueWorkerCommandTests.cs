@@ -26,6 +26,7 @@ public sealed class QueueWorkerCommandTests
         Assert.Contains($"{Path}/queue-0000000002: parked", (await tool.SucceedAsync("queues")).Output, StringComparison.Ordinal);
         (await tool.RunAsync("queues", "retry", $"{Path}/queue-0000000001", "--parked")).Expect(ExitCodes.Usage, "path of a queue");
         (await tool.RunAsync("queues", "retry", "/queues/mials", "--parked")).Expect(ExitCodes.NotFound);
+        (await tool.RunAsync("queues", "retry", "/queues", "--parked")).Expect(ExitCodes.Conflict, "No item");
 
         Assert.Contains("2 parked items", (await tool.SucceedAsync("queues", "retry", Path, "--parked")).Output, StringComparison.Ordinal);
 
@@ -49,6 +50,7 @@ public sealed class QueueWorkerCommandTests
         await ShowsAsync("locks", "queue handler MailSender");
         await ShowsAsync("queues", $"{Path} is in work by MailSender.");
         await ShowsAsync("doctor", "A consumer of a Fifo queue leaves 1 item of another kind, such as queue-|00000000|0000000000.");
+        Assert.DoesNotContain("0001-01-01", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
         await host.StopAsync();
         await ShowsAsync("doctor", "another kind", isShown: false);
 

@@ -46,9 +46,9 @@ public sealed class QueueSharingTests() : RecipeContract(new EmbeddedFixture())
         await first.Start().UntilAttemptsAsync(1);
         QueueConsumer second = new QueueConsumer(dying) { Gate = first.Gate, Time = first.Time, Handler = first.Handler }.Start();
 
-        await first.Time.WaitForTimerAsync(9 * Second);
+        await first.Time.WaitForTimerAsync(3 * Second);
         Assert.Empty(second.Attempts);
-        first.Time.Advance(9 * Second);
+        first.Time.Advance(3 * Second);
         await second.UntilAttemptsAsync(1);
         await dying.DisposeAsync();
         died.SetResult();
@@ -58,6 +58,31 @@ public sealed class QueueSharingTests() : RecipeContract(new EmbeddedFixture())
         await using QueueConsumer next = new QueueConsumer(_one).Start();
         await RecipeFixture.UntilChildrenAsync(_two, Path, 0);
         Assert.Equal(["mail", "video"], next.Attempts.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Crashed_items_overtake_one_at_a_time_and_none_waits_ten_seconds()
+    {
+        const int items = 5;
+        await PutAsync(_two, QueueKind.Fifo, Enumerable.Repeat("long", items));
+        for (int i = 0; i < items; i++)
+            await RecordAsync(i, new() { Crashes = 1 });
+        (ObservedTimeProvider time, CrashGate gate) = (new(), new());
+        QueueConsumer[] calls = [.. Enumerable.Range(0, items).Select(_ =>
+            new QueueConsumer(_one) { Time = time, Gate = gate, Handler = static (_, token) => Task.Delay(Timeout.Infinite, token) }.Start())];
+
+        foreach (int started in (int[])[1, 2, 3])
+        {
+            await UntilStartedAsync(started);
+            await time.WaitForTimerAsync(3 * Second, items - started);
+            Assert.Equal(started, calls.Sum(static call => call.Attempts.Count));
+            time.Advance(3 * Second);
+        }
+
+        await UntilStartedAsync(items);
+        await Task.WhenAll(calls.Select(static call => call.DisposeAsync().AsTask()));
+
+        Task UntilStartedAsync(int count) => RecipeFixture.UntilAsync(() => calls.Sum(static call => call.Attempts.Count) >= count, "the items start");
     }
 
     [Fact]

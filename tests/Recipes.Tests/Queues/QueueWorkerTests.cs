@@ -175,6 +175,21 @@ public sealed partial class QueueWorkerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_item_that_began_before_a_fault_does_not_show_that_the_instance_works()
+    {
+        await PutAsync(1, -1);
+        var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await StartAsync((_, _) => finish.Task, static options => (options.MaxConcurrency, options.MaxAttempts) = (2, 1));
+        await _time.WaitForTimerAsync(Second);
+        finish.SetResult();
+        await RecipeFixture.UntilChildrenAsync(_client, Path, 1);
+
+        await _time.AdvanceUntilAsync(UntilSeenAsync(4), Second);
+
+        Assert.DoesNotContain(_log.GetSnapshot(), static record => record.Id.Id == 3457);
+    }
+
+    [Fact]
     public async Task Without_MaxAttempts_no_item_is_parked()
     {
         await PutAsync(-1, 1);
