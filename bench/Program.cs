@@ -7,6 +7,7 @@ using Coordination.Bench.Capacity;
 using Coordination.Bench.Changes;
 using Coordination.Bench.Clients;
 using Coordination.Bench.Dashboard;
+using Coordination.Bench.Discovery;
 using Coordination.Bench.Ensembles;
 using Coordination.Bench.Etcd;
 using Coordination.Bench.Failures;
@@ -64,6 +65,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     BackupCommand.Create(),
     ToolCommand.Create(),
     HostStartCommand.Create(),
+    DiscoveryCommand.Create(),
     PairedCommand.Create(),
     InheritedAclsCommand.Create(),
     DriveCommand.Create(),
