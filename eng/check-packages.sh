@@ -110,8 +110,7 @@ cat >"$output/application/Application.csproj" <<PROJECT
     <RestoreAdditionalProjectSources>$output</RestoreAdditionalProjectSources>
   </PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Coordination.Caching;Coordination.DistributedLock;Coordination.Server;Coordination.ServiceDiscovery"
-                      Version="$version" />
+    <PackageReference Include="Coordination.Caching;Coordination.DistributedLock;Coordination.Server" Version="$version" />
     <PackageReference Include="Microsoft.Extensions.Caching.Hybrid;Microsoft.Extensions.Hosting;Microsoft.Extensions.Logging.Abstractions"
                       Version="10.0.0" />
     <PackageReference Include="Polly.Core" Version="8.5.0" />
@@ -121,6 +120,17 @@ cat >"$output/application/Application.csproj" <<PROJECT
 PROJECT
 dotnet restore "$output/application" --packages "$output/application/packages" --verbosity quiet ||
     complain "an application with the lowest supported dependencies does not restore"
+
+# Service discovery needs later versions. An application that names the one that deadlocks must get a downgrade error.
+restore_with_discovery() {
+    sed -e 's/Coordination.Caching;[^"]*/Coordination.ServiceDiscovery/' \
+        -e 's/Microsoft.Extensions.Caching.Hybrid;[^"]*/Microsoft.Extensions.ServiceDiscovery/' \
+        -e "s/Version=\"10.0.0\"/Version=\"$1\"/" "$output/application/Application.csproj" >"$output/discovery/Discovery.csproj"
+    dotnet restore "$output/discovery" --packages "$output/application/packages" --verbosity quiet
+}
+mkdir "$output/discovery"
+restore_with_discovery 10.10.0 || complain "an application with the lowest supported service discovery does not restore"
+[[ $(restore_with_discovery 10.0.0) == *NU1605* ]] || complain "an application can use a version of service discovery that deadlocks"
 
 # Follows the README while the public source has our ids, in the same version and a higher one.
 mkdir -p "$output/user/public"

@@ -40,6 +40,16 @@ public sealed class ApiTests
             + string.Join('\n', removed.Concat(added)));
     }
 
+    /// <summary>Earlier versions deadlock only under load, which <c>LowestDiscoveryTests</c> shows in the full suite.</summary>
+    [Fact]
+    public void Service_discovery_requires_a_framework_version_that_does_not_deadlock()
+    {
+        AssemblyName framework = Assembly.Load("Coordination.ServiceDiscovery").GetReferencedAssemblies()
+            .Single(static name => name.Name == "Microsoft.Extensions.ServiceDiscovery");
+
+        Assert.True(framework.Version >= new Version(10, 3), $"The package is built against {framework.Version}.");
+    }
+
     /// <summary>Applications import the protocol namespace for <c>ZnodePath</c>, but do not need its wire records or its codec.</summary>
     [Fact]
     public void IntelliSense_shows_only_the_protocol_types_that_applications_use()
