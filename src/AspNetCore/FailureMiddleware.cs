@@ -10,8 +10,8 @@ using Microsoft.AspNetCore.OutputCaching;
 namespace Coordination.AspNetCore;
 
 /// <summary>
-/// The outermost middleware. It tracks the locks that a request takes, answers the SDK's exceptions that nothing else has handled, and
-/// guards the responses that middleware writes without an endpoint.
+/// Runs around the application's middleware. It tracks the locks that a request takes, answers the SDK's exceptions that nothing else has handled,
+/// and guards the responses that middleware writes without an endpoint.
 /// </summary>
 internal sealed class FailureMiddleware : IStartupFilter
 {

@@ -56,7 +56,7 @@ internal sealed class FallbackExceptionHandler : IExceptionHandler, IDeveloperPa
         options.CustomizeProblemDetails = describe + options.CustomizeProblemDetails;
     }
 
-    private static void AddFirst(IServiceCollection services, ServiceDescriptor service)
+    public static void AddFirst(IServiceCollection services, ServiceDescriptor service)
     {
         if (!services.Any(other => other.ServiceType == service.ServiceType && other.ImplementationType == service.ImplementationType))
             services.Insert(0, service);

@@ -21,6 +21,7 @@ internal sealed class PackageSetup : IStartupFilter
     public static void Register(IServiceCollection services, bool isDefaultClient)
     {
         FallbackExceptionHandler.Register(services);
+        FallbackExceptionHandler.AddFirst(services, ServiceDescriptor.Singleton<IStartupFilter, MisdirectionMiddleware>());
         if (!isDefaultClient)
             return;
 

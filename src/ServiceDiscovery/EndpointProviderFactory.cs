@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Coordination.Recipes;
 using Microsoft.Extensions.ServiceDiscovery;
+using ServiceEndpoint = Microsoft.Extensions.ServiceDiscovery.ServiceEndpoint;
 
 namespace Coordination.ServiceDiscovery;
 
@@ -65,12 +66,19 @@ internal sealed class EndpointProviderFactory(
                 : [.. schemes.Where(scheme => instances.Any(instance => instance.FindEndpoint(scheme, query.EndpointName) is not null)).Take(1)];
 
             // A process that crashed and restarted on the same port is registered twice until its old session expires.
-            HashSet<Uri> added = [];
+            Dictionary<Uri, string?> added = [];
             foreach (ServiceInstance instance in instances)
             {
                 Uri? uri = used.Select(scheme => instance.FindEndpoint(scheme, query.EndpointName)).FirstOrDefault(static u => u is not null);
-                if (uri is null || !added.Add(uri))
+                if (uri is null)
                     continue;
+
+                string? target = ServiceTarget.Find(instance, uri);
+                if (!added.TryAdd(uri, target))
+                {
+                    added[uri] = added[uri] == target ? target : null;
+                    continue;
+                }
 
                 var endpoint = ServiceEndpoint.Create(new UriEndPoint(uri));
                 endpoint.Features.Set<IServiceEndpointProvider>(this);
@@ -81,7 +89,7 @@ internal sealed class EndpointProviderFactory(
             }
 
             table.Update($"{query}", catalog, added);
-            mixedSchemes.Update($"{query}", HttpScheme.FindPlainBesideTls(used, added));
+            mixedSchemes.Update($"{query}", HttpScheme.FindPlainBesideTls(used, added.Keys));
         }
 
         // The catalog owns the change tokens, so there is nothing to dispose. The tokens must outlive the provider, which is disposed after

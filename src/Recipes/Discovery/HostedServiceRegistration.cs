@@ -7,6 +7,9 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
+/// <summary>The name of a service that the host registers, whether or not it is registered at the moment.</summary>
+internal sealed record HostedServiceName(string Name);
+
 /// <summary>
 /// Registers the service once the application has started listening, and deregisters it on shutdown. It then delays the shutdown by the
 /// drain delay, so that the host's servers keep serving callers that have not yet seen the deregistration.

@@ -21,7 +21,7 @@ internal static class ServiceEndpoint
         bool isLocal = false,
         IReadOnlyList<KestrelEndpoint>? configured = null,
         IEnumerable<string>? serverUrls = null,
-        IEnumerable<IPAddress>? ownAddresses = null)
+        IEnumerable<OwnAddress>? ownAddresses = null)
     {
         Uri[] given = [.. urls.Where(IsOnNetwork).Select(Parse).Select(url => AtLocalhost(url, options))];
         Uri[] server = [.. (serverUrls ?? []).Select(TryParse).OfType<Uri>().Select(url => AtLocalhost(url, options))];
@@ -60,6 +60,7 @@ internal static class ServiceEndpoint
             Endpoints = Named(instance with { UriSpec = null }, options, configured.Where(endpoint => listening.Contains(endpoint.Url))),
             Paths = NamedEndpoints.FromPaths(
                 [("http", PathOf(plain, port)), ("https", PathOf(secure, sslPort)), .. NamedPaths(options)]),
+            Targets = TargetsOf(service, address, server, ownAddresses),
         };
 
         int? Offered(int? number) => options.Address is null && HasPort(bound, number) && !HasPort(listening, number) ? null : number;
@@ -109,6 +110,15 @@ internal static class ServiceEndpoint
         return endpoints;
 
         Uri? AtInstance(Uri url) => (instance with { Port = url.Port, SslPort = url.Port }).FindEndpoint(url.Scheme);
+    }
+
+    /// <summary>Names the web server's sockets at the registered address. A URL with a path can share its socket with other applications.</summary>
+    private static string? TargetsOf(string service, string address, Uri[] server, IEnumerable<OwnAddress>? ownAddresses)
+    {
+        string[] targets = [.. server
+            .Where(url => BasePath.Of(url) == "" && (HostOf(url) is { } host ? host == address : OwnAddress.IsOwn(address, ownAddresses)))
+            .Select(url => ServiceTarget.Of(service, new UriBuilder(url) { Host = address }.Uri))];
+        return targets.Length > 0 ? string.Join(' ', targets) : null;
     }
 
     /// <summary>Returns the paths of the named endpoints with a wildcard host. The others are registered as they are.</summary>

@@ -58,6 +58,9 @@ public sealed record ServiceInstance
     /// <remarks>They are stored apart from the URLs, because callers that do not know them may already write these paths themselves.</remarks>
     internal NamedEndpoints Paths { get; init; } = NamedEndpoints.None;
 
+    /// <summary>Gets a <see cref="ServiceTarget"/> for each socket of the instance's own web server, separated by spaces.</summary>
+    internal string? Targets { get; init; }
+
     /// <summary>
     /// Builds the URI of the instance from <see cref="UriSpec"/>. Without a template, it uses <c>https</c> if the instance has a TLS port,
     /// and <c>http</c> otherwise.

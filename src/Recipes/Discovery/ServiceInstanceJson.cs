@@ -37,6 +37,8 @@ internal static class ServiceInstanceJson
             writer.WriteBoolean("enabled"u8, false);
         WriteUris(writer, "endpoints"u8, instance.Endpoints);
         WriteUris(writer, "paths"u8, instance.Paths);
+        if (instance.Targets is not null)
+            writer.WriteString("targets"u8, instance.Targets);
         if (instance.Process is not null)
             writer.WriteString("process"u8, instance.Process);
         writer.WriteEndObject();
@@ -67,6 +69,7 @@ internal static class ServiceInstanceJson
                 Enabled = Present(root, "enabled") is not { ValueKind: JsonValueKind.False },
                 Endpoints = Present(root, "endpoints") is { ValueKind: JsonValueKind.Object } named ? ReadEndpoints(named) : NamedEndpoints.None,
                 Paths = Present(root, "paths") is { ValueKind: JsonValueKind.Object } paths ? ReadPaths(paths) : NamedEndpoints.None,
+                Targets = Present(root, "targets") is { ValueKind: JsonValueKind.String } targets ? targets.GetString() : null,
                 Process = Present(root, "process") is { ValueKind: JsonValueKind.String } process ? process.GetString() : null,
             });
         }

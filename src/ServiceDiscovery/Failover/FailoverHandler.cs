@@ -3,73 +3,63 @@ using Coordination.Recipes;
 
 namespace Coordination.ServiceDiscovery;
 
-/// <summary>Sends a request to another instance if no connection can be made to the one that the framework's resolver picked.</summary>
+/// <summary>Sends a request to another instance than the framework's resolver picked, if <see cref="SendAttempt"/> allows that.</summary>
 /// <remarks>
 /// It must be the innermost handler. Only there does a connection error prove that the request was not sent, because a retry handler
 /// reports just its last attempt. It also keeps the error from delaying the call in that handler or opening its circuit breaker.
 /// </remarks>
-internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, bool canFailOver) : DelegatingHandler
+internal sealed class FailoverHandler(InstanceTable table, ConnectionWatch? watch, bool canFailOver) : DelegatingHandler
 {
-    /// <summary>How many instances may receive one request, which could be what crashes them.</summary>
-    private const int MaxReceivers = 3;
-
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         if (ServiceCall.Of(request) is not { } call || table.InstancesOf(call.Address) is not [_, ..] instances)
             return base.SendAsync(request, cancellationToken);
 
-        return canFailOver && table.Find(call.Address, request.RequestUri!) is { } picked && instances.Any(other => other != picked)
+        InstanceEndpoint? picked = table.Find(call.Address, request.RequestUri!);
+        return canFailOver && picked is not null && instances.Any(other => other != picked)
             ? SendToAnyAsync(request, call, picked, cancellationToken)
-            : SendToOneAsync(request, cancellationToken);
+            : SendToOneAsync(request, picked?.Target, cancellationToken);
     }
 
-    private async Task<HttpResponseMessage> SendToOneAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendToOneAsync(HttpRequestMessage request, string? target, CancellationToken cancellationToken)
     {
-        using var guard = ResendGuard.WithoutFailover(request);
+        using SendAttempt attempt = new(request, target, watch: null, canFailOver: false);
 
         // A request that is being retried may still have the limit of its earlier attempt.
         request.Options.Set(ConnectLimit.AppliesTo, null);
-        return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        return attempt.Accept(await base.SendAsync(request, cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<HttpResponseMessage> SendToAnyAsync(
         HttpRequestMessage request, ServiceCall call, InstanceEndpoint picked, CancellationToken cancellationToken)
     {
-        using ResendGuard guard = new(request);
         Uri resolved = request.RequestUri!;
         HashSet<InstanceEndpoint> tried = [];
-        HashSet<InstanceEndpoint> receivers = [];
         Queue<InstanceEndpoint> abandoned = [];
+        ReceiverLimit limit = default;
         InstanceEndpoint? instance = picked.IsDown ? PickFrom(Untried()) ?? picked : picked;
         while (true)
         {
             tried.Add(instance);
-            Uri target = request.RequestUri = instance == picked ? resolved : picked.Move(resolved, call.Url, instance);
+            request.RequestUri = instance == picked ? resolved : picked.Move(resolved, call.Url, instance);
             bool isLimited = Untried().Any(static other => !other.IsDown);
             request.Options.Set(ConnectLimit.AppliesTo, isLimited ? instance : null);
-            WriteWatch.Attempt attempt = new();
-            writes?.ReportTo(attempt);
+            using SendAttempt attempt = new(request, instance.Target, watch);
             try
             {
-                HttpResponseMessage response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+                HttpResponseMessage response = attempt.Accept(await base.SendAsync(request, cancellationToken).ConfigureAwait(false));
                 instance.ReportSuccess();
                 return response;
             }
-            catch (Exception e) when (ConnectFailure.Is(e, InnerHandler) && !cancellationToken.IsCancellationRequested)
+            catch (Exception e)
             {
-                // A redirect replaces the URL, and means that the instance has already answered.
-                if (!ReferenceEquals(request.RequestUri, target))
+                SendVerdict verdict = attempt.Evaluate(e, InnerHandler, cancellationToken);
+                if (verdict.IsDown)
+                    instance.ReportFailure(e);
+                if (!verdict.MayResend)
                     throw;
 
-                instance.ReportFailure(e);
-                if (guard.MayHaveArrived)
-                    throw;
-
-                if (attempt.WasWritten)
-                    receivers.Add(instance);
-                if (receivers.Count == MaxReceivers)
-                    throw TooManyReceivers(call.Address, e);
-
+                limit.Count(verdict, call.Url, e);
                 if (isLimited && e.InnerException is SocketException { SocketErrorCode: SocketError.TimedOut })
                     abandoned.Enqueue(instance);
 
@@ -82,12 +72,6 @@ internal sealed class FailoverHandler(InstanceTable table, WriteWatch? writes, b
 
         IEnumerable<InstanceEndpoint> Untried() => table.InstancesOf(call.Address).Where(other => !tried.Contains(other));
     }
-
-    private static HttpRequestException TooManyReceivers(string address, Exception last) => new(
-        HttpRequestError.ResponseEnded,
-        OneLine($"The request was sent to {MaxReceivers} instances of {address}, and each became unreachable before it responded. "
-            + "It is not sent to another instance, because it may be crashing them. Check their logs."),
-        last);
 
     // An instance that is down is the last resort, because it may have restarted.
     private static InstanceEndpoint? PickFrom(IEnumerable<InstanceEndpoint> instances) =>

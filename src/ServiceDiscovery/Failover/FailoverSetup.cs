@@ -1,3 +1,4 @@
+using Coordination.Recipes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
@@ -32,7 +33,7 @@ internal static class FailoverSetup
         ConnectLimit.AddTo(primary, services.GetCoordinationRecipeClock());
 
         // A chain may contain a retry handler, whose connection error does not prove that the request was not sent.
-        return new(table, WriteWatch.AddTo(primary), canFailOver: primary is not DelegatingHandler);
+        return new(table, ConnectionWatch.AddTo(primary), canFailOver: primary is not DelegatingHandler);
     }
 
     /// <summary>Covers the clients of <see cref="IHttpClientFactory"/>, which include gRPC clients.</summary>

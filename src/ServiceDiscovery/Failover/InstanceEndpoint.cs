@@ -15,6 +15,9 @@ internal sealed partial class InstanceEndpoint(string address, Uri url, TimeProv
 
     public Uri Url => url;
 
+    /// <summary>Gets or sets the <see cref="ServiceTarget"/> that all registrations with this URL have, if any.</summary>
+    public string? Target { get; set; }
+
     public bool IsDown => Volatile.Read(ref _failedAt) is not Never and long failedAt && time.GetElapsedTime(failedAt) < DownTime;
 
     public bool Serves(Uri request) =>

@@ -20,7 +20,8 @@ internal sealed class InstanceTable(TimeProvider time, ILoggerFactory loggers)
             .MaxBy(static instance => instance.Url.AbsolutePath.Length)
         : null;
 
-    public void Update(string address, ServiceCatalog source, HashSet<Uri> urls)
+    /// <param name="urls">The URLs of the instances, each with its <see cref="InstanceEndpoint.Target"/>.</param>
+    public void Update(string address, ServiceCatalog source, Dictionary<Uri, string?> urls)
     {
         lock (_gate)
         {
@@ -32,9 +33,12 @@ internal sealed class InstanceTable(TimeProvider time, ILoggerFactory loggers)
                 if (_entries.TryGetValue(address, out Entry? entry) && entry.Source == source)
                     _entries.TryRemove(address, out _);
             }
-            else if (!urls.SetEquals(known.Keys))
+            else
             {
-                _entries[address] = new(source, [.. urls.Select(url => known.GetValueOrDefault(url) ?? new(address, url, time, _logger))], previous);
+                InstanceEndpoint[] current = [.. urls.Keys.Select(url => known.GetValueOrDefault(url) ?? new(address, url, time, _logger))];
+                Array.ForEach(current, instance => instance.Target = urls[instance.Url]);
+                if (!current.ToHashSet().SetEquals(previous))
+                    _entries[address] = new(source, current, previous);
             }
         }
     }

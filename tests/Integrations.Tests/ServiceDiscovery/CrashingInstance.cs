@@ -3,15 +3,19 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Testing;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
 /// <summary>
-/// An HTTP/1.1 server for requests without a body. It crashes on <c>/crash</c>, and closes the connection on <c>/drop</c>. Kestrel would
-/// reset its connections instead of closing them, as the end of a process does.
+/// An HTTP/1.1 server that fails as a request's path says. The end of a process closes its connections (<c>/crash</c>), or resets those
+/// with unread data (<c>/kill</c>). <c>/drop</c> and <c>/abort</c> do the same to one connection. Kestrel could only reset them.
 /// </summary>
 internal sealed class CrashingInstance(int port, X509Certificate2? certificate) : IDisposable
 {
+    /// <summary>The only request body that the server understands.</summary>
+    public const string Body = "body";
+
     private readonly TcpListener _listener = new(IPAddress.Loopback, port);
     private readonly ConcurrentQueue<Socket> _connections = new();
 
@@ -25,6 +29,12 @@ internal sealed class CrashingInstance(int port, X509Certificate2? certificate) 
     /// <summary>Whether the server speaks HTTP/2 instead, and crashes on any request.</summary>
     public bool UsesHttp2 { get; set; }
 
+    /// <summary>Paths that replace those of the next requests. Several instances can share them.</summary>
+    public ConcurrentQueue<string> Script { get; init; } = new();
+
+    /// <summary>Completes when the caller has read the start of the response to <c>/half</c>, whose connection is then reset.</summary>
+    public Task HalfRead { get; init; } = Task.CompletedTask;
+
     public void Start()
     {
         _listener.Start();
@@ -37,6 +47,14 @@ internal sealed class CrashingInstance(int port, X509Certificate2? certificate) 
         _listener.Stop();
         foreach (Socket connection in _connections)
             connection.Shutdown(SocketShutdown.Send);
+    }
+
+    public void Kill()
+    {
+        HasCrashed = true;
+        _listener.Stop();
+        foreach (Socket connection in _connections)
+            connection.Close(timeout: 0);
     }
 
     public void Dispose()
@@ -101,13 +119,39 @@ internal sealed class CrashingInstance(int port, X509Certificate2? certificate) 
                 lines.Add(header);
             Requests.Enqueue([.. lines]);
 
-            string path = first.Split(' ')[1];
-            if (path == "/crash")
+            if (lines.Contains($"Content-Length: {Body.Length}"))
+                await reader.ReadBlockAsync(new char[Body.Length], Cancellation);
+            await ReactAsync(Script.TryDequeue(out string? scripted) ? scripted : first.Split(' ')[1], connection, stream);
+        }
+    }
+
+    private async Task ReactAsync(string path, Socket connection, Stream stream)
+    {
+        switch (path)
+        {
+            case "/crash":
                 Crash();
-            else if (path == "/drop")
+                break;
+            case "/kill":
+                Kill();
+                break;
+            case "/drop":
                 connection.Shutdown(SocketShutdown.Send);
-            else
+                break;
+            case "/abort":
+                connection.Close(timeout: 0);
+                break;
+            case "/half":
+                await stream.WriteAsync("HTTP/1.1 200 OK\r\nHalf: 1\r\nContent-"u8.ToArray(), Cancellation);
+                await HalfRead.WaitAsync(Hang.Limit, Cancellation);
+                connection.Close(timeout: 0);
+                break;
+            case "/421":
+                await stream.WriteAsync("HTTP/1.1 421 Misdirected Request\r\nContent-Length: 3\r\n\r\n421"u8.ToArray(), Cancellation);
+                break;
+            default:
                 await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"u8.ToArray(), Cancellation);
+                break;
         }
     }
 }

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Recipes;
 using Coordination.Testing;
@@ -9,13 +11,42 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>Sends requests without a body, which .NET itself resends if the connection closes before the response.</summary>
+/// <summary>Which requests are sent again. .NET itself resends one without a body if the connection closes before the response.</summary>
 public sealed class ResendTests : IAsyncLifetime
 {
     private readonly List<CrashingInstance> _instances = [];
+    private readonly ConcurrentQueue<string> _script = new();
+    private readonly TaskCompletionSource _halfRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Fixture _fixture = null!;
     private X509Certificate2? _certificate;
     private int _filtered;
+    private int _refusals;
+
+    /// <summary>The request, the faults that it meets in turn, its result, and how many instances receive it.</summary>
+    public static IEnumerable<TheoryDataRow<string, string, string, string, int>> Rules =>
+        from client in (string[])["sockets", "sticky recipe"]
+        from rule in ((string Request, string Faults, string Result, int Receivers)[])
+        [
+            ("POST body", "", "ok", 1),
+            ("POST body", "refuse refuse", "ok", 1),
+            ("POST body", "refuse kill", "error", 1),
+            ("GET", "crash", "ok", 2),
+            ("GET", "kill", "ok", 2),
+            ("DELETE", "abort", "ok", 2),
+            ("GET", "refuse kill", "ok", 2),
+            ("PUT", "kill crash", "ok", 3),
+            ("GET", "abort kill crash", "error", 3),
+            ("GET", "abort abort abort", "error", 3),
+            ("GET", "half", "error", 1),
+            ("GET", "kill half", "error", 2),
+            ("POST", "crash", "error", 1),
+            ("POST", "kill", "error", 1),
+            ("PATCH", "abort", "error", 1),
+            ("PUT body", "crash", "error", 1),
+            ("PUT body", "kill", "error", 1),
+            ("POST body", "421", "421", 1),
+        ]
+        select new TheoryDataRow<string, string, string, string, int>(client, rule.Request, rule.Faults, rule.Result, rule.Receivers);
 
     public async ValueTask InitializeAsync() => _fixture = await Fixture.StartAsync();
 
@@ -24,6 +55,81 @@ public sealed class ResendTests : IAsyncLifetime
         await _fixture.DisposeAsync();
         _instances.ForEach(static instance => instance.Dispose());
         _certificate?.Dispose();
+    }
+
+    [Theory]
+    [MemberData(nameof(Rules))]
+    public async Task Both_interfaces_resend_by_the_same_rules(string client, string call, string faults, string result, int receivers)
+    {
+        string[] script = faults.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        _refusals = script.Count(static fault => fault == "refuse");
+        foreach (string fault in script[_refusals..])
+            _script.Enqueue($"/{fault}");
+        using HttpClient http = await StartAsync(client, "http", instances: 4);
+        _instances.ForEach(static instance => instance.Start());
+        using HttpRequestMessage request = new(new(call.Split(' ')[0]), "/");
+        request.Content = call.EndsWith(" body", StringComparison.Ordinal) ? new StringContent(CrashingInstance.Body) : null;
+
+        Assert.Equal(result, await Fixture.OrErrorAsync(SendAsync()));
+
+        Assert.Equal(Enumerable.Repeat(1, receivers), _instances.Select(static instance => instance.Requests.Count).Where(static count => count > 0));
+
+        async Task<string> SendAsync()
+        {
+            using HttpResponseMessage response = await http.SendAsync(request, Cancellation);
+            return await response.Content.ReadAsStringAsync(Cancellation);
+        }
+    }
+
+    [Theory]
+    [InlineData("sockets", "http")]
+    [InlineData("factory", "https")]
+    [InlineData("HttpClientHandler", "http")]
+    [InlineData("recipe", "http")]
+    [InlineData("recipe", "https")]
+    public async Task A_GET_that_is_reset_on_pooled_connections_reaches_three_instances_and_marks_none_as_down(string client, string scheme)
+    {
+        using HttpClient http = await StartAsync(client, scheme, instances: 5);
+        _instances.ForEach(static instance => instance.Start());
+        await ConnectToAsync(http, _instances);
+
+        HttpRequestException error = await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(http, "/abort"));
+
+        Assert.StartsWith($"The request was sent to 3 instances of {scheme}://stock", error.Message, StringComparison.Ordinal);
+        Assert.Equal(3, _instances.Count(static instance => instance.Requests.Count == 2));
+        _instances.ForEach(static instance => instance.Requests.Clear());
+        await ConnectToAsync(http, _instances);
+    }
+
+    [Theory]
+    [InlineData("sockets", 1)]
+    [InlineData("sockets", 2)]
+    [InlineData("recipe", 1)]
+    [InlineData("recipe", 2)]
+    public async Task A_GET_that_is_reset_does_not_return_to_the_same_instance(string client, int instances)
+    {
+        using HttpClient http = await StartAsync(client, "http", instances);
+        _instances.ForEach(static instance => instance.Start());
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(http, "/abort"));
+
+        Assert.All(_instances, static instance => Assert.Single(instance.Requests));
+    }
+
+    [Theory]
+    [InlineData("sockets")]
+    [InlineData("recipe")]
+    public async Task A_GET_that_is_reset_goes_to_an_instance_that_is_marked_as_down_if_there_is_no_other(string client)
+    {
+        using HttpClient http = await StartAsync(client, "http", instances: 2);
+        _instances[0].Start();
+        await ConnectToAsync(http, _instances[..1]);
+        _instances[1].Start();
+        _script.Enqueue("/kill");
+
+        Assert.Equal("ok", await GetAsync(http));
+
+        Assert.Single(_instances[1].Requests);
     }
 
     [Theory]
@@ -85,7 +191,10 @@ public sealed class ResendTests : IAsyncLifetime
     [InlineData("callbacks", "http")]
     [InlineData("HttpClientHandler", "http")]
     [InlineData("used factory", "http")]
-    public async Task The_first_GET_succeeds_after_four_of_five_instances_with_pooled_connections_have_crashed(string client, string scheme)
+    [InlineData("sockets", "http", true)]
+    [InlineData("sockets", "https", true)]
+    public async Task The_first_GET_succeeds_after_four_of_five_instances_with_pooled_connections_have_crashed(
+        string client, string scheme, bool resets = false)
     {
         using HttpClient http = await StartAsync(client, scheme, instances: 5);
         List<CrashingInstance> victims = _instances[1..];
@@ -94,7 +203,7 @@ public sealed class ResendTests : IAsyncLifetime
 
         // The survivor has refused a connection, so it is tried last.
         _instances[0].Start();
-        victims.ForEach(static instance => instance.Crash());
+        victims.ForEach(resets ? static instance => instance.Kill() : static instance => instance.Crash());
 
         Assert.Equal("ok", await GetAsync(http));
     }
@@ -154,7 +263,7 @@ public sealed class ResendTests : IAsyncLifetime
         WebApplication registrar = await _fixture.StartAsync(builder => _fixture.AddClient(builder.Services));
         foreach (int port in LoopbackPort.Free(instances))
         {
-            _instances.Add(new(port, _certificate));
+            _instances.Add(new(port, _certificate) { Script = _script, HalfRead = _halfRead.Task });
             ServiceInstance instance = new() { Name = "stock", Id = $"{port}", Address = "127.0.0.1" };
             await _fixture.RegisterAsync(registrar, scheme == "https" ? instance with { SslPort = port } : instance with { Port = port });
         }
@@ -164,7 +273,9 @@ public sealed class ResendTests : IAsyncLifetime
         {
             _fixture.AddClient(builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider())).AddServiceDiscovery();
             IHttpClientBuilder http = builder.Services.AddHttpClient("").ConfigurePrimaryHttpMessageHandler(() => primary);
-            _ = client.EndsWith("recipe", StringComparison.Ordinal) ? http.AddCoordinationServiceDiscovery() : http.AddServiceDiscovery();
+            _ = client.EndsWith("recipe", StringComparison.Ordinal)
+                ? http.AddCoordinationServiceDiscovery(options => options.Strategy = client == "sticky recipe" ? PickStrategy.Sticky : options.Strategy)
+                : http.AddServiceDiscovery();
         });
 
         HttpClient result = client.EndsWith("factory", StringComparison.Ordinal)
@@ -181,6 +292,20 @@ public sealed class ResendTests : IAsyncLifetime
 
         SocketsHttpHandler sockets = new() { UseProxy = false };
         sockets.SslOptions.RemoteCertificateValidationCallback = (_, presented, _, _) => presented?.Equals(_certificate) == true;
+        sockets.ResponseHeaderEncodingSelector = (name, _) =>
+        {
+            if (name == "Half")
+                _halfRead.TrySetResult();
+            return null;
+        };
+        if (_refusals > 0)
+        {
+            _fixture.ReplaceDns(sockets);
+            Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect = sockets.ConnectCallback!;
+            sockets.ConnectCallback = (context, token) =>
+                Interlocked.Decrement(ref _refusals) >= 0 ? throw new SocketException((int)SocketError.ConnectionRefused) : connect(context, token);
+        }
+
         if (client == "callbacks")
         {
             _fixture.ReplaceDns(sockets);

@@ -103,7 +103,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         _proxy.RefusesConnections = false;
         await _client!.ConnectAsync(Cancellation);
 
-        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
+        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal("Stock", call.Instance.Name);
     }
 
@@ -144,7 +144,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         directory.Observe(Stock.Service).Returns(lists);
         using var router = new ServiceRouter(directory, new(), _time);
 
-        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
+        using ServicePicker.Call call = await router.BeginCallAsync(Stock, null, null, Cancellation).AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal(instance, call.Instance);
     }
@@ -186,7 +186,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     private async Task<HttpRequestException> FailAsync(ServiceRouter router, bool advancesTime)
     {
-        Task request = router.BeginCallAsync(Stock, null, Cancellation).AsTask();
+        Task request = router.BeginCallAsync(Stock, null, null, Cancellation).AsTask();
         if (advancesTime)
             _time.Advance(TimeSpan.FromSeconds(5));
         return await Assert.ThrowsAsync<HttpRequestException>(() => request.WaitAsync(Hang.Limit));

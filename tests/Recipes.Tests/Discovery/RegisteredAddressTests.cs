@@ -14,6 +14,40 @@ public sealed class RegisteredAddressTests
         Assert.Equal(expected, Describe(new(), urls, own).Address);
 
     [Theory]
+    [InlineData("docker0=172.17.0.1 eth0=10.0.0.5=gateway", "10.0.0.5")]
+    [InlineData("br-0123456789ab=172.18.0.1 docker_gwbridge=172.19.0.1 eth0=10.0.0.5", "10.0.0.5")]
+    [InlineData("cni0=10.244.0.1 podman1=10.89.0.1 lxdbr0=10.8.0.1 vEthernet+(nat)=172.20.0.1 Ethernet=10.0.0.5", "10.0.0.5")]
+    [InlineData("docker0=172.17.0.1 eth0=fd00::5=gateway", "fd00::5")]
+    [InlineData("docker0=172.17.0.1 eth1=192.168.1.5 eth0=10.0.0.5=gateway", "192.168.1.5")]
+    public void A_container_bridge_without_a_gateway_comes_last(string own, string expected) =>
+        Assert.Equal(expected, Describe(new(), "http://+:80", own).Address);
+
+    [Theory]
+    [InlineData("eth1=192.168.1.5 eth0=10.0.0.5=gateway")]
+    [InlineData("br0=192.168.1.5 eth0=10.0.0.5=gateway")]
+    [InlineData("br-storage-east=192.168.1.5 eth0=10.0.0.5=gateway")]
+    [InlineData("vEthernet+(External)=192.168.1.5 eth0=10.0.0.5=gateway")]
+    [InlineData("docker0=192.168.1.5=gateway eth0=10.0.0.5=gateway")]
+    [InlineData("docker0=192.168.1.5 cni0=10.244.0.1 eth0=fe80::5")]
+    public void Other_interfaces_keep_their_order(string own) => Assert.Equal("192.168.1.5", Describe(new(), "http://+:80", own).Address);
+
+    [Theory]
+    [InlineData(null, "http://[::]:80 http://0.0.0.0:81 http://127.0.0.1:82", "stock@10.0.0.5:80 stock@10.0.0.5:81")]
+    [InlineData("fd00::5", "http://[::]:80", "stock@[fd00::5]:80")]
+    [InlineData("10.0.0.9", "http://[::]:80", null)]
+    [InlineData("stock.test", "http://[::]:80", null)]
+    [InlineData("10.0.0.5", "http://127.0.0.1:80", null)]
+    [InlineData(null, "http://*:80/shop", null)]
+    [InlineData(null, "", null)]
+    public void Only_the_sockets_of_the_instances_own_web_server_are_targets(string? address, string serverUrls, string? expected)
+    {
+        ServiceInstance instance = ServiceEndpoint.Describe(
+            "stock", "one", new() { Address = address, Port = 80 }, [], default, serverUrls: serverUrls.Split(' '), ownAddresses: Addresses("10.0.0.5 fd00::5"));
+
+        Assert.Equal(expected, ServiceInstanceJson.Read(ServiceInstanceJson.Write(instance)).Targets);
+    }
+
+    [Theory]
     [InlineData("::1 fe80::5 fd00::5 fd00::1", "http://[::]:80")]
     [InlineData("fd00::5", "http://*:80 https://+:443")]
     [InlineData("fd00::5", "http://0.0.0.0:80 http://[::]:80")]
@@ -183,5 +217,9 @@ public sealed class RegisteredAddressTests
         return ServiceEndpoint.Describe("stock", "one", options, listening, default, isLocal, configured, ownAddresses: Addresses(own));
     }
 
-    private static IEnumerable<IPAddress> Addresses(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPAddress.Parse);
+    /// <param name="text">Each is an address, <c>interface=address</c> or <c>interface=address=gateway</c>. A plus sign stands for a space.</param>
+    private static IEnumerable<OwnAddress> Addresses(string text) =>
+        from entry in text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        let parts = entry.Contains('=', StringComparison.Ordinal) ? entry.Replace('+', ' ').Split('=') : ["eth0", entry]
+        select new OwnAddress(IPAddress.Parse(parts[1]), parts[0], HasGateway: parts.Length == 3);
 }

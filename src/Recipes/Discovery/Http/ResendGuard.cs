@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// If a connection closes before the response, .NET resends a request that has no content or is waiting for <c>100 Continue</c>. After a
 /// crash that second attempt is refused, so the request would look unsent, although an endpoint can do its work without reading a body.
 /// The guard therefore gives a POST or PATCH without content an empty body, which has the same headers. It removes
-/// <c>Expect: 100-continue</c> if the body is small, and otherwise records whether the header was written.
+/// <c>Expect: 100-continue</c> if the body is small, and otherwise records how often the header was written.
 /// </remarks>
 internal readonly struct ResendGuard : IDisposable
 {
@@ -38,8 +38,8 @@ internal readonly struct ResendGuard : IDisposable
         }
     }
 
-    /// <summary>Whether an instance may have received the request, even if it ended with a failure to connect.</summary>
-    public bool MayHaveArrived => _expectation is { WasWritten: true };
+    /// <summary>How often a request that kept its <c>Expect</c> header may have been written, whatever its last attempt ended with.</summary>
+    public int Writes => _expectation?.Writes ?? 0;
 
     /// <summary>Returns the guard for a request that cannot fail over. It changes only a request whose body is in memory, or that has none.</summary>
     /// <remarks>Without <c>Expect</c>, a redirect or an authentication challenge would use up a stream that can be read only once.</remarks>
@@ -57,11 +57,11 @@ internal readonly struct ResendGuard : IDisposable
     /// <summary>.NET reports no event for one request's headers, but it formats their values only when it has a connection.</summary>
     private sealed class ObservedExpectation() : NameValueWithParametersHeaderValue("100-continue")
     {
-        public bool WasWritten { get; private set; }
+        public int Writes { get; private set; }
 
         public override string ToString()
         {
-            WasWritten = true;
+            Writes++;
             return base.ToString();
         }
     }

@@ -9,6 +9,8 @@ internal sealed class SendObserver(HttpMessageHandler primary) : DelegatingHandl
     private static readonly HttpRequestOptionsKey<Uri?> Target = new("coordination.service.redirect");
     private static readonly Lock Gate = new();
 
+    private readonly ConnectionWatch? _watch = ConnectionWatch.AddTo(primary);
+
     /// <summary>Adds an observer to the end of a complete chain, which includes the handlers that its primary handler wraps.</summary>
     /// <returns>Whether the chain has an observer.</returns>
     public static bool AddTo(DelegatingHandler chain)
@@ -34,10 +36,10 @@ internal sealed class SendObserver(HttpMessageHandler primary) : DelegatingHandl
     }
 
     /// <summary>Starts a new record for a request, and forgets its earlier redirect.</summary>
-    public static SendRecord Begin(HttpRequestMessage request)
+    public static SendRecord Begin(HttpRequestMessage request, ServiceInstance instance)
     {
         request.Options.Remove(Target.Key, out _);
-        return SendRecord.Begin(request);
+        return SendRecord.Begin(request, instance);
     }
 
     /// <summary>After a redirect, replaces the response's <c>RequestMessage</c> with a copy that has the final address.</summary>
@@ -66,25 +68,21 @@ internal sealed class SendObserver(HttpMessageHandler primary) : DelegatingHandl
 
     private async Task<HttpResponseMessage> ObserveAsync(HttpRequestMessage request, SendRecord record, CancellationToken cancellationToken)
     {
-        using ResendGuard guard = new(request);
-        Uri? sent = request.RequestUri;
+        using SendAttempt attempt = new(request, record.Target, _watch);
         record.ReportStart();
         try
         {
-            return await base.SendAsync(request, cancellationToken);
+            return attempt.Accept(await base.SendAsync(request, cancellationToken));
         }
-        catch (Exception e) when (!WasRedirected() && !guard.MayHaveArrived && ConnectFailure.Is(e, InnerHandler))
+        catch (Exception e)
         {
-            record.ReportConnectFailure(e);
+            record.ReportFailure(e, attempt.Evaluate(e, InnerHandler, cancellationToken));
             throw;
         }
         finally
         {
-            if (WasRedirected())
+            if (attempt.WasRedirected)
                 request.Options.Set(Target, request.RequestUri);
         }
-
-        // A redirect replaces the URL, possibly with an equal one, and means that the instance has already answered.
-        bool WasRedirected() => !ReferenceEquals(request.RequestUri, sent);
     }
 }

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Configuration;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Sends a request for a service to one of its instances. It picks another instance if the connection fails or the circuit breaker rejects
-/// the request. Nothing was sent in those cases, so any request is safe to retry.
+/// Sends a request for a service to one of its instances. It picks another instance if <see cref="SendAttempt"/> allows that, or if the
+/// circuit breaker rejects the request before it is sent.
 /// </summary>
 internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : DelegatingHandler
 {
@@ -37,11 +37,13 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
         using ResendGuard guard = _hasObserver ? default : ResendGuard.WithoutFailover(request);
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);
         bool setsHost = router.UsesServiceNameAsHost && request.Headers.Host is null;
+        ReceiverLimit limit = default;
+        List<CandidateLoad>? receivers = null;
         for (int attempt = 1; ; attempt++)
         {
-            using ServicePicker.Call call = await router.BeginCallAsync(address, key, cancellationToken);
+            using ServicePicker.Call call = await router.BeginCallAsync(address, key, receivers, cancellationToken);
             request.RequestUri = address.At(call.Instance, wanted);
-            SendRecord record = SendObserver.Begin(request);
+            SendRecord record = SendObserver.Begin(request, call.Instance);
             if (setsHost)
                 request.Headers.Host = address.Service;
             try
@@ -56,11 +58,16 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             {
                 if (record.ProvesInnerRetry(e))
                     router.ReportInnerRetry(address);
-                if (!record.ProvesUnsent(e) || cancellationToken.IsCancellationRequested)
+                SendVerdict verdict = record.Evaluate(e);
+                if (verdict.IsDown)
+                    call.ReportFailure();
+                if (!verdict.MayResend || cancellationToken.IsCancellationRequested)
                     throw;
 
-                call.ReportFailure();
-                if (attempt == MaxAttempts)
+                limit.Count(verdict, wanted, e);
+                if (verdict.WasReceived)
+                    (receivers ??= []).Add(call.Load);
+                if (attempt == MaxAttempts || (receivers is not null && !call.HasCandidateExcept(receivers)))
                     throw;
             }
             finally

@@ -28,7 +28,8 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
 
     /// <summary>Picks an instance that supports the address. If there is none, waits briefly for one.</summary>
     /// <exception cref="HttpRequestException">No instance is available. If the cause is an outage, it is the inner exception.</exception>
-    public async ValueTask<ServicePicker.Call> BeginCallAsync(LogicalAddress address, string? key, CancellationToken cancellationToken)
+    public async ValueTask<ServicePicker.Call> BeginCallAsync(
+        LogicalAddress address, string? key, List<CandidateLoad>? avoided, CancellationToken cancellationToken)
     {
         (string Host, string Schemes) target = (address.Host, string.Join('+', address.Schemes));
         Task<NameLookup> lookup = _names.GetOrAdd(target, FindNameAsync);
@@ -43,7 +44,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
             if (outage is null)
             {
                 picker = PickerOf(service, address);
-                return await picker.BeginCallAsync(key, either.Token);
+                return await picker.BeginCallAsync(key, avoided, either.Token);
             }
         }
         catch (ConnectionUnavailableException e)

@@ -45,6 +45,13 @@ internal sealed class CandidateSet(Func<ServiceInstance, bool>? accepts)
         return CollectionsMarshal.AsSpan(_up.Count > 0 ? _up : _ordered);
     }
 
+    /// <summary>Like <see cref="Available"/>, among the candidates that are not avoided.</summary>
+    public Candidate[] AvailableExcept(List<CandidateLoad> avoided, long now)
+    {
+        Candidate[] others = [.. _ordered.Where(candidate => !avoided.Contains(candidate.Load))];
+        return Array.FindAll(others, candidate => !candidate.Load.IsDown(now)) is [_, ..] up ? up : others;
+    }
+
     /// <summary>
     /// Records that a candidate is excluded until the given timestamp. Once all recorded timestamps have passed, <c>Available</c> returns
     /// every candidate without checking each one.

@@ -74,14 +74,15 @@ internal sealed class ServicePicker : IServicePicker
     public async ValueTask<ServiceInstance> PickAsync(string? key = null, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        return (await ChooseAsync(key, cancellationToken)).Instance;
+        return (await ChooseAsync(key, avoided: null, cancellationToken)).Instance;
     }
 
     public IServiceCall? BeginCall(string? key = null) => ChooseNow(key) is { } candidate ? new Call(this, candidate) : null;
 
     /// <summary>Like <see cref="BeginCall"/>, but waits until an instance is available.</summary>
-    public async ValueTask<Call> BeginCallAsync(string? key, CancellationToken cancellationToken) =>
-        new Call(this, await ChooseAsync(key, cancellationToken));
+    /// <param name="avoided">Instances to pick only if there is no other.</param>
+    public async ValueTask<Call> BeginCallAsync(string? key, List<CandidateLoad>? avoided, CancellationToken cancellationToken) =>
+        new Call(this, await ChooseAsync(key, avoided, cancellationToken));
 
     public void Dispose()
     {
@@ -91,7 +92,7 @@ internal sealed class ServicePicker : IServicePicker
         Fail(new ObjectDisposedException(nameof(IServicePicker)));
     }
 
-    private async ValueTask<Candidate> ChooseAsync(string? key, CancellationToken cancellationToken)
+    private async ValueTask<Candidate> ChooseAsync(string? key, List<CandidateLoad>? avoided, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -99,7 +100,7 @@ internal sealed class ServicePicker : IServicePicker
             bool isCurrent;
             lock (_gate)
             {
-                if (Choose(key) is { } candidate)
+                if (Choose(key, avoided) is { } candidate)
                     return candidate;
                 _failure?.Throw();
                 (changed, isCurrent) = (NextChange(), IsCurrent);
@@ -128,10 +129,18 @@ internal sealed class ServicePicker : IServicePicker
         }
     }
 
-    private Candidate? Choose(string? key)
+    private Candidate? Choose(string? key, List<CandidateLoad>? avoided = null)
     {
         ObjectDisposedException.ThrowIf(_disposed, typeof(IServicePicker));
+        if (avoided is not null && AvailableExcept(avoided) is [_, ..] others)
+            return _rule.Choose(others, key);
         return _candidates.Count == 0 ? null : _rule.Choose(_candidates.Available(_time.GetTimestamp()), key);
+    }
+
+    private Candidate[] AvailableExcept(List<CandidateLoad> avoided)
+    {
+        lock (_gate)
+            return _candidates.AvailableExcept(avoided, _time.GetTimestamp());
     }
 
     // Pick is synchronous and cannot wait for a server. Probe in the background, so that Pick can throw instead of returning null when an
@@ -191,6 +200,8 @@ internal sealed class ServicePicker : IServicePicker
         public bool IsLastResort { get; }
 
         public ServiceInstance Instance { get; }
+
+        public bool HasCandidateExcept(List<CandidateLoad> avoided) => _picker.AvailableExcept(avoided).Length > 0;
 
         public void ReportFailure() => Load.ExcludeFor(_picker._downTime, _picker._time);
 
