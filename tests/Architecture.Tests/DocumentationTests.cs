@@ -40,6 +40,17 @@ public sealed partial class DocumentationTests
             && !contents.Contains($"href: {page["docs/".Length..]}\n", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void The_manual_shows_the_destination_resolver_that_is_tested()
+    {
+        string source = Repository.Text("tests/Integrations.Tests/ServiceDiscovery/DeferringResolver.cs");
+
+        Assert.Contains(
+            source[source.IndexOf("sealed class", StringComparison.Ordinal)..],
+            Repository.Text("docs/integrations/service-discovery.md"),
+            StringComparison.Ordinal);
+    }
+
     /// <summary>Paths in architecture.md are relative to the repository root or to a project folder.</summary>
     [Fact]
     public void Every_file_named_in_the_architecture_page_exists()

@@ -2,6 +2,9 @@ global using static Injected;
 global using System.Net.WebSockets;
 global using Microsoft.AspNetCore.Http.Connections;
 global using Microsoft.AspNetCore.SignalR.Client;
+global using Microsoft.Extensions.Primitives;
+global using Yarp.ReverseProxy.Configuration;
+global using Yarp.ReverseProxy.ServiceDiscovery;
 
 static class Injected
 {
