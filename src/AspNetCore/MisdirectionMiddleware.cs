@@ -3,13 +3,14 @@ using Coordination.Recipes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.AspNetCore;
 
 /// <summary>Answers 421 to a call for a crashed service whose address this application has taken over.</summary>
-internal sealed class MisdirectionMiddleware(IEnumerable<HostedServiceName> services) : IStartupFilter
+internal sealed class MisdirectionMiddleware(IOptions<HostedServiceNames> names) : IStartupFilter
 {
-    private readonly HashSet<string> _services = new(services.Select(static own => Uri.EscapeDataString(own.Name)), StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _services = new(names.Value.All.Select(Uri.EscapeDataString), StringComparer.OrdinalIgnoreCase);
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(InvokeAsync));
 

@@ -34,7 +34,7 @@ public static class CoordinationDiscoveryBuilderExtensions
 
         // Always add the health check services, because it is not yet known whether the options set a readiness tag.
         builder.Services.AddHealthChecks();
-        builder.Services.AddSingleton(new HostedServiceName(serviceName));
+        builder.Services.Configure<HostedServiceNames>(names => names.All.Add(serviceName));
         builder.Services.AddKeyedSingleton(own, (services, _) => new HostedServiceRegistration(
             services.Recipes(key),
             services,

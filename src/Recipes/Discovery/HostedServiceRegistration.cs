@@ -7,8 +7,11 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
-/// <summary>The name of a service that the host registers, whether or not it is registered at the moment.</summary>
-internal sealed record HostedServiceName(string Name);
+/// <summary>The services that the host registers, whether or not they are registered at the moment.</summary>
+internal sealed class HostedServiceNames
+{
+    public HashSet<string> All { get; } = new(StringComparer.OrdinalIgnoreCase);
+}
 
 /// <summary>
 /// Registers the service once the application has started listening, and deregisters it on shutdown. It then delays the shutdown by the
