@@ -21,6 +21,9 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
 
     public ZnodePath Path { get; } = path;
 
+    /// <summary>Whether a new item never overtakes the backlog, so that a consumer need not wait for the latest changes.</summary>
+    public bool TakesInOrderOfPuts => options.Kind is not (QueueKind.Priority or QueueKind.Delay);
+
     public CrashGate CrashGate { get; init; } = CrashGate.OfProcess;
 
     public async ValueTask PutAsync(ReadOnlyMemory<byte> data, QueuePlace place = default, CancellationToken cancellationToken = default)

@@ -45,10 +45,25 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task<Ti
         IAsyncEnumerable<IQueueItem> items = queue.TakeAsync(stopping)
             ?? throw new InvalidOperationException("The queue returned no stream. If it is a test double, make its TakeAsync return one.");
         await using var held = new HeldItems(time, ReleaseAsync);
-        await foreach (IQueueItem item in items.WithCancellation(stopping))
+
+        // The completion of an item and the claim of the next then share a round trip and an fsync. The servers keep their order.
+        bool overlaps = queue is DistributedQueue { TakesInOrderOfPuts: true };
+        Task finishing = Task.CompletedTask;
+        try
         {
-            await AttemptAsync(item, held, stopping);
-            stopping.ThrowIfCancellationRequested();
+            await foreach (IQueueItem item in items.WithCancellation(stopping))
+            {
+                await finishing;
+                (Outcome outcome, Activity? span) = await AttemptAsync(item, stopping);
+                finishing = FinishAsync(item, outcome, span, held, stopping);
+                if (!overlaps || outcome.Kind != OutcomeKind.Handled)
+                    await finishing;
+                stopping.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            await finishing;
         }
     }
 
@@ -68,13 +83,23 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task<Ti
         }
     }
 
-    private async Task AttemptAsync(IQueueItem item, HeldItems held, CancellationToken stopping)
+    private async Task<(Outcome Outcome, Activity? Span)> AttemptAsync(IQueueItem item, CancellationToken stopping)
     {
         // The handler may take items from another queue.
         Current.Value = null;
+        Activity? span = (item as QueueItem)?.StartSpan();
+        return (stopping.IsCancellationRequested ? new(OutcomeKind.Stopped) : await ProcessAsync(item, GraceEnded ?? stopping), span);
+    }
+
+    private async Task FinishAsync(IQueueItem item, Outcome outcome, Activity? span, HeldItems held, CancellationToken stopping)
+    {
+        if (span is not null)
+            Activity.Current = span;
+
+        // The end of a grace period must not repeat an item that was finished in time.
+        if (outcome.Kind == OutcomeKind.Handled)
+            outcome = await CompleteAsync(item, GraceEnded is null ? stopping : CancellationToken.None);
         var own = item as QueueItem;
-        Activity? span = own?.StartSpan();
-        Outcome outcome = stopping.IsCancellationRequested ? new(OutcomeKind.Stopped) : await ProcessAsync(item, GraceEnded ?? stopping);
         own?.Measure(outcome.Label);
         if (outcome.Kind is OutcomeKind.Completed or OutcomeKind.Stopped)
         {
@@ -127,8 +152,7 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task<Ti
             return new(OutcomeKind.Failed, e);
         }
 
-        // The end of a grace period must not repeat an item that was finished in time.
-        return await CompleteAsync(item, GraceEnded is null ? stopping : CancellationToken.None);
+        return new(OutcomeKind.Handled);
     }
 
     private void Report(IQueueItem item, Outcome outcome, TimeSpan delay)
@@ -170,6 +194,7 @@ internal sealed class QueueProcessor(Func<IQueueItem, CancellationToken, Task<Ti
 
     private enum OutcomeKind
     {
+        Handled,
         Completed,
         Stopped,
         Postponed,
