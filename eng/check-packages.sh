@@ -129,7 +129,7 @@ restore_with_discovery() {
     dotnet restore "$output/discovery" --packages "$output/application/packages" --verbosity quiet
 }
 mkdir "$output/discovery"
-restore_with_discovery 10.10.0 || complain "an application with the lowest supported service discovery does not restore"
+restore_with_discovery 10.3.0 || complain "an application with the lowest supported service discovery does not restore"
 [[ $(restore_with_discovery 10.0.0) == *NU1605* ]] || complain "an application can use a version of service discovery that deadlocks"
 
 # Follows the README while the public source has our ids, in the same version and a higher one.
