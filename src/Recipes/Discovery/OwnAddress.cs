@@ -25,12 +25,17 @@ internal sealed record OwnAddress(IPAddress Address, string Interface, bool HasG
         from unicast in properties.UnicastAddresses
         select new OwnAddress(unicast.Address, card.Name, properties.GatewayAddresses.Any(static gateway => IsSpecified(gateway.Address)));
 
+    /// <summary>Returns whether an address is one that a web server binds for <c>localhost</c>.</summary>
+    public static bool IsLocalhost(IPAddress address) => address.Equals(IPAddress.Loopback) || address.Equals(IPAddress.IPv6Loopback);
+
     /// <summary>Returns whether an address is known to belong to this machine.</summary>
     public static bool IsOwn(string address, IEnumerable<OwnAddress>? candidates)
     {
         try
         {
-            return IPAddress.TryParse(address, out IPAddress? parsed) && (candidates ?? ReadCandidates()).Any(own => own.Address.Equals(parsed));
+            return IPAddress.TryParse(address, out IPAddress? parsed)
+                ? IPAddress.IsLoopback(parsed) || (candidates ?? ReadCandidates()).Any(own => own.Address.Equals(parsed))
+                : address.Equals("localhost", StringComparison.OrdinalIgnoreCase);
         }
         catch (NetworkInformationException)
         {

@@ -116,9 +116,17 @@ internal static class ServiceEndpoint
     private static string? TargetsOf(string service, string address, Uri[] server, IEnumerable<OwnAddress>? ownAddresses)
     {
         string[] targets = [.. server
-            .Where(url => BasePath.Of(url) == "" && (HostOf(url) is { } host ? host == address : OwnAddress.IsOwn(address, ownAddresses)))
+            .Where(url => BasePath.Of(url) == "" && ListensAtAddress(url))
             .Select(url => ServiceTarget.Of(service, new UriBuilder(url) { Host = address }.Uri))];
         return targets.Length > 0 ? string.Join(' ', targets) : null;
+
+        bool ListensAtAddress(Uri url) => HostOf(url) switch
+        {
+            null => OwnAddress.IsOwn(address, ownAddresses)
+                && (url.HostNameType == UriHostNameType.IPv6 || !address.Contains(':', StringComparison.Ordinal)),
+            "localhost" when IPAddress.TryParse(address, out IPAddress? parsed) => OwnAddress.IsLocalhost(parsed),
+            var host => host == address,
+        };
     }
 
     /// <summary>Returns the paths of the named endpoints with a wildcard host. The others are registered as they are.</summary>

@@ -23,7 +23,7 @@ internal sealed class FailoverHandler(InstanceTable table, ConnectionWatch? watc
 
     private async Task<HttpResponseMessage> SendToOneAsync(HttpRequestMessage request, string? target, CancellationToken cancellationToken)
     {
-        using SendAttempt attempt = new(request, target, watch: null, canFailOver: false);
+        using SendAttempt attempt = new(request, target, body: null, watch: null, canFailOver: false);
 
         // A request that is being retried may still have the limit of its earlier attempt.
         request.Options.Set(ConnectLimit.AppliesTo, null);
@@ -37,6 +37,7 @@ internal sealed class FailoverHandler(InstanceTable table, ConnectionWatch? watc
         HashSet<InstanceEndpoint> tried = [];
         Queue<InstanceEndpoint> abandoned = [];
         ReceiverLimit limit = default;
+        var body = KeptBody.Of(request);
         InstanceEndpoint? instance = picked.IsDown ? PickFrom(Untried()) ?? picked : picked;
         while (true)
         {
@@ -44,7 +45,7 @@ internal sealed class FailoverHandler(InstanceTable table, ConnectionWatch? watc
             request.RequestUri = instance == picked ? resolved : picked.Move(resolved, call.Url, instance);
             bool isLimited = Untried().Any(static other => !other.IsDown);
             request.Options.Set(ConnectLimit.AppliesTo, isLimited ? instance : null);
-            using SendAttempt attempt = new(request, instance.Target, watch);
+            using SendAttempt attempt = new(request, instance.Target, body, watch);
             try
             {
                 HttpResponseMessage response = attempt.Accept(await base.SendAsync(request, cancellationToken).ConfigureAwait(false));

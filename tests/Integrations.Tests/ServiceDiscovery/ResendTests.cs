@@ -44,6 +44,13 @@ public sealed class ResendTests : IAsyncLifetime
             ("PATCH", "abort", "error", 1),
             ("PUT body", "crash", "error", 1),
             ("PUT body", "kill", "error", 1),
+            ("DELETE empty", "kill", "ok", 2),
+            ("DELETE empty", "crash", "ok", 2),
+            ("PUT empty", "abort crash abort", "error", 3),
+            ("PUT empty", "half", "error", 1),
+            ("POST empty", "kill", "error", 1),
+            ("POST empty", "crash", "error", 1),
+            ("PATCH empty", "abort", "error", 1),
             ("POST body", "421", "421", 1),
         ]
         select new TheoryDataRow<string, string, string, string, int>(client, rule.Request, rule.Faults, rule.Result, rule.Receivers);
@@ -68,7 +75,7 @@ public sealed class ResendTests : IAsyncLifetime
         using HttpClient http = await StartAsync(client, "http", instances: 4);
         _instances.ForEach(static instance => instance.Start());
         using HttpRequestMessage request = new(new(call.Split(' ')[0]), "/");
-        request.Content = call.EndsWith(" body", StringComparison.Ordinal) ? new StringContent(CrashingInstance.Body) : null;
+        request.Content = call.Split(' ') is [_, var body] ? new StringContent(body == "empty" ? "" : CrashingInstance.Body) : null;
 
         Assert.Equal(result, await Fixture.OrErrorAsync(SendAsync()));
 

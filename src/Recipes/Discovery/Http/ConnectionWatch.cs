@@ -65,7 +65,7 @@ internal sealed class ConnectionWatch(Func<SocketsHttpPlaintextStreamFilterConte
         public bool IsUnanswered { get; set; }
     }
 
-    private sealed class WatchedStream(Stream inner, AsyncLocal<Traffic?> current) : Stream
+    private sealed class WatchedStream(Stream inner, AsyncLocal<Traffic?> current) : UnseekableStream
     {
         // On a pooled connection, the read of a response can begin before its request exists, in another execution context.
         private volatile Traffic? _lastWriter;
@@ -73,16 +73,6 @@ internal sealed class ConnectionWatch(Func<SocketsHttpPlaintextStreamFilterConte
         public override bool CanRead => inner.CanRead;
 
         public override bool CanWrite => inner.CanWrite;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -109,9 +99,6 @@ internal sealed class ConnectionWatch(Func<SocketsHttpPlaintextStreamFilterConte
             inner.Write(buffer);
         }
 
-        public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             NoteWrite();
@@ -121,10 +108,6 @@ internal sealed class ConnectionWatch(Func<SocketsHttpPlaintextStreamFilterConte
         public override void Flush() => inner.Flush();
 
         public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
 
         protected override void Dispose(bool disposing)
         {

@@ -22,7 +22,7 @@ internal readonly struct ResendGuard : IDisposable
     public ResendGuard(HttpRequestMessage request)
     {
         _request = request;
-        _addsContent = request.Content is null && (request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch);
+        _addsContent = request.Content is null && IsPostOrPatch(request);
         if (_addsContent)
             request.Content = new ByteArrayContent([]);
 
@@ -45,6 +45,8 @@ internal readonly struct ResendGuard : IDisposable
     /// <remarks>Without <c>Expect</c>, a redirect or an authentication challenge would use up a stream that can be read only once.</remarks>
     public static ResendGuard WithoutFailover(HttpRequestMessage request) =>
         request.Content is null or ByteArrayContent or ReadOnlyMemoryContent ? new(request) : default;
+
+    public static bool IsPostOrPatch(HttpRequestMessage request) => request.Method == HttpMethod.Post || request.Method == HttpMethod.Patch;
 
     public void Dispose()
     {

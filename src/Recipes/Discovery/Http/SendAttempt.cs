@@ -1,6 +1,4 @@
-using System.Collections;
 using System.Net;
-using System.Net.Http.Json;
 using System.Net.Sockets;
 
 namespace Coordination.Recipes;
@@ -16,17 +14,22 @@ internal sealed class SendAttempt : IDisposable
 {
     private readonly HttpRequestMessage _request;
     private readonly Uri? _url;
-    private readonly string? _target;
+    private readonly string? _header;
+    private readonly KeptBody? _body;
+    private readonly HttpContent? _keptContent;
     private readonly ResendGuard _guard;
     private readonly ConnectionWatch.Traffic? _traffic;
     private HttpRequestException? _refusal;
 
     /// <param name="target">The instance's <see cref="ServiceTarget"/>, if it has one.</param>
-    public SendAttempt(HttpRequestMessage request, string? target, ConnectionWatch? watch, bool canFailOver = true)
+    /// <param name="body">What all attempts of the call keep of its body.</param>
+    public SendAttempt(HttpRequestMessage request, string? target, KeptBody? body, ConnectionWatch? watch, bool canFailOver = true)
     {
         _request = request;
         _url = request.RequestUri;
-        _target = ServiceTarget.TryAdd(request, target) ? target : null;
+        _header = ServiceTarget.AddTo(request, target);
+        if (body is not null && body.Source == request.Content)
+            (_body, _keptContent) = (body, request.Content = body.NewContent());
         _guard = canFailOver ? new(request) : ResendGuard.WithoutFailover(request);
         _traffic = watch?.Begin();
     }
@@ -34,15 +37,20 @@ internal sealed class SendAttempt : IDisposable
     /// <summary>A redirect replaces the URL, possibly with an equal one, and means that the instance has already answered.</summary>
     public bool WasRedirected => !ReferenceEquals(_request.RequestUri, _url);
 
+    // YARP attaches empty content to carry headers such as Content-Type.
+    private bool HasBody => _request.Content is not (null or { Headers.ContentLength: 0 });
+
+    private bool CanRepeatBody => !HasBody || (_body?.IsIntact ?? IsRepeatable(_request.Content));
+
     /// <summary>Returns the response, unless another service has refused the request.</summary>
     public HttpResponseMessage Accept(HttpResponseMessage response)
     {
-        if (_target is null || !ServiceTarget.IsRefusal(response, _target))
+        if (_header is null || !ServiceTarget.IsRefusal(response, _header))
             return response;
 
         response.Dispose();
         throw _refusal = new(
-            OneLine($"The instance {_target} is still registered, but another service now has its address and refused the request."),
+            OneLine($"The instance at {_url?.Authority} is still registered, but another service now has its address and refused the request."),
             inner: null,
             HttpStatusCode.MisdirectedRequest);
     }
@@ -54,12 +62,16 @@ internal sealed class SendAttempt : IDisposable
         if (WasRedirected || cancellationToken.IsCancellationRequested)
             return default;
         if (error == _refusal)
-            return new(MayResend: _guard.Writes <= 1 && IsRepeatable(_request.Content), IsDown: true, WasReceived: false);
-        if (ConnectFailure.Is(error, primary))
-            return new(MayResend: _guard.Writes == 0, IsDown: true, WasReceived: _traffic is { WasWritten: true });
+            return new(MayResend: _guard.Writes <= 1 && CanRepeatBody, IsDown: true, WasReceived: false);
 
-        // The guard gives every POST and PATCH content. A reset does not prove a crash, because a handler can abort its request.
-        return _request.Content is null && _traffic is { IsUnanswered: true } && IsReset(error)
+        // .NET may have serialized the body for an HTTP/2 stream that the instance refused, before it tried a new connection.
+        if (ConnectFailure.Is(error, primary))
+            return new(MayResend: _guard.Writes == 0 && _body?.IsIntact != false, IsDown: true, WasReceived: _traffic is { WasWritten: true });
+
+        // After a close, .NET resends only a request without content. A drop proves no crash, because a handler can abort its request.
+        bool isDropped = IsReset(error)
+            || (_request.Content is not null && error is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded });
+        return isDropped && _traffic is { IsUnanswered: true } && !HasBody && !ResendGuard.IsPostOrPatch(_request)
             ? new(MayResend: true, IsDown: false, WasReceived: true)
             : default;
     }
@@ -67,7 +79,9 @@ internal sealed class SendAttempt : IDisposable
     public void Dispose()
     {
         _guard.Dispose();
-        if (_target is not null)
+        if (_body is not null && _request.Content == _keptContent)
+            _request.Content = _body.Source;
+        if (_header is not null)
             _request.Headers.Remove(ServiceTarget.Header);
     }
 
@@ -77,12 +91,9 @@ internal sealed class SendAttempt : IDisposable
 
     private static bool IsRepeatable(HttpContent? content) => content switch
     {
-        null or ByteArrayContent or ReadOnlyMemoryContent => true,
+        ByteArrayContent or ReadOnlyMemoryContent => true,
         StreamContent => content.ReadAsStreamAsync() is { IsCompletedSuccessfully: true, Result.CanSeek: true },
         MultipartContent parts => parts.All(IsRepeatable),
-
-        // An iterator may have used up its source, and would then send an empty list.
-        JsonContent json => json.Value is not (IEnumerator or IAsyncDisposable or IAsyncEnumerable<object>),
         _ => false,
     };
 }

@@ -36,10 +36,10 @@ internal sealed class SendObserver(HttpMessageHandler primary) : DelegatingHandl
     }
 
     /// <summary>Starts a new record for a request, and forgets its earlier redirect.</summary>
-    public static SendRecord Begin(HttpRequestMessage request, ServiceInstance instance)
+    public static SendRecord Begin(HttpRequestMessage request, ServiceInstance instance, KeptBody? body)
     {
         request.Options.Remove(Target.Key, out _);
-        return SendRecord.Begin(request, instance);
+        return SendRecord.Begin(request, instance, body);
     }
 
     /// <summary>After a redirect, replaces the response's <c>RequestMessage</c> with a copy that has the final address.</summary>
@@ -68,7 +68,7 @@ internal sealed class SendObserver(HttpMessageHandler primary) : DelegatingHandl
 
     private async Task<HttpResponseMessage> ObserveAsync(HttpRequestMessage request, SendRecord record, CancellationToken cancellationToken)
     {
-        using SendAttempt attempt = new(request, record.Target, _watch);
+        using SendAttempt attempt = new(request, record.Target, record.Body, _watch);
         record.ReportStart();
         try
         {

@@ -4,7 +4,7 @@ using Polly.CircuitBreaker;
 namespace Coordination.Recipes;
 
 /// <summary>What happened to a request for one instance. Inner handlers can send it several times, also concurrently and as copies.</summary>
-internal sealed class SendRecord(Uri instance, string? target)
+internal sealed class SendRecord(Uri instance, string? target, KeptBody? body)
 {
     public static readonly HttpRequestOptionsKey<SendRecord?> Key = new("coordination.service.sends");
 
@@ -16,10 +16,12 @@ internal sealed class SendRecord(Uri instance, string? target)
     /// <summary>Gets the instance's <see cref="ServiceTarget"/>, if it has one.</summary>
     public string? Target => target;
 
+    public KeptBody? Body => body;
+
     /// <summary>Starts a record for a request that addresses an instance. It applies until the calling async method ends.</summary>
-    public static SendRecord Begin(HttpRequestMessage request, ServiceInstance instance)
+    public static SendRecord Begin(HttpRequestMessage request, ServiceInstance instance, KeptBody? body)
     {
-        SendRecord record = Current.Value = new(request.RequestUri!, ServiceTarget.Find(instance, request.RequestUri!));
+        SendRecord record = Current.Value = new(request.RequestUri!, ServiceTarget.Find(instance, request.RequestUri!), body);
         request.Options.Set(Key, record);
         return record;
     }

@@ -38,12 +38,13 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
         request.Options.TryGetValue(ServiceRequest.Key, out string? key);
         bool setsHost = router.UsesServiceNameAsHost && request.Headers.Host is null;
         ReceiverLimit limit = default;
+        var body = KeptBody.Of(request);
         List<CandidateLoad>? receivers = null;
         for (int attempt = 1; ; attempt++)
         {
             using ServicePicker.Call call = await router.BeginCallAsync(address, key, receivers, cancellationToken);
             request.RequestUri = address.At(call.Instance, wanted);
-            SendRecord record = SendObserver.Begin(request, call.Instance);
+            SendRecord record = SendObserver.Begin(request, call.Instance, body);
             if (setsHost)
                 request.Headers.Host = address.Service;
             try
