@@ -169,16 +169,17 @@ internal static class SdkClientProgram
 
     private sealed record Mail(int Id, string Text);
 
-    private sealed class Countdown(int left)
+    private sealed class Countdown(int count)
     {
         private readonly TaskCompletionSource<long> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _left = count;
 
         /// <summary>The timestamp of the last signal.</summary>
         public Task<long> Ended => _ended.Task;
 
         public void Signal()
         {
-            if (--left == 0)
+            if (--_left == 0)
                 _ended.SetResult(Stopwatch.GetTimestamp());
         }
     }

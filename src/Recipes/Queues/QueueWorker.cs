@@ -87,11 +87,15 @@ internal sealed class QueueWorker(
     /// <summary>Runs beside the consumers, because the age matters most while all of them are busy.</summary>
     private async Task MeasureAsync(CancellationToken stopping)
     {
+        if (queue is not DistributedQueue own || context.Metrics == RecipeMetrics.None)
+            return;
+
         using PeriodicTimer timer = new(Interval, context.Time);
         try
         {
-            while (queue is DistributedQueue own && await timer.WaitForNextTickAsync(stopping))
-                RecipeMetrics.SetQueueAge(queue.Path, context.Metrics.ObservesQueueAge ? await TryReadAgeAsync(own, stopping) : null);
+            do
+                RecipeMetrics.SetQueueAge(queue.Path, await TryReadAgeAsync(own, stopping));
+            while (await timer.WaitForNextTickAsync(stopping));
         }
         finally
         {

@@ -34,7 +34,14 @@ public sealed class LateListenerTests() : RecipeContract(new EmbeddedFixture())
         Assert.True(await items.MoveNextAsync());
         await using IQueueItem item = items.Current;
 
+        using var stop = new CancellationTokenSource();
+        Task working = new QueueWorker(
+            RecipeContext.Of(_two), _two.CreateQueue("/idle"), ConsumerSettings.Default, 1, TimeSpan.Zero, static (_, _) => Task.FromResult<TimeSpan?>(null)).Start(stop.Token);
+        await RecipeFixture.UntilAsync(static () => LateListener.Collect().ValuesOf("coordination.queue.oldest.age").Length > 0, "the worker has read its queue");
+
         var listener = LateListener.Collect();
+        await stop.CancelAsync();
+        await working.WaitAsync(Hang.Limit, Cancellation);
 
         // Only counters and histograms record events. Any other instrument has a current value.
         Instrument[] states = [.. listener.Instruments.Where(static instrument => !RecordsEvents(instrument.GetType().GetGenericTypeDefinition()))];

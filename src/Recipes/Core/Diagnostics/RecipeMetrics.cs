@@ -64,8 +64,6 @@ internal sealed class RecipeMetrics
     private static bool MayHaveCollector() => AssemblyLoadContext.GetLoadContext(typeof(RecipeMetrics).Assembly)!.Assemblies
         .Any(static assembly => assembly.GetName().Name == "Microsoft.Extensions.Diagnostics.Testing");
 
-    public bool ObservesQueueAge => Current?.QueueAge.Enabled == true;
-
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
 
     public static void SetQueueDepth(ZnodePath queue, int depth) => Depths[queue] = depth;
