@@ -37,7 +37,9 @@ public sealed class LateListenerTests() : RecipeContract(new EmbeddedFixture())
         using var stop = new CancellationTokenSource();
         Task working = new QueueWorker(
             RecipeContext.Of(_two), _two.CreateQueue("/idle"), ConsumerSettings.Default, 1, TimeSpan.Zero, static (_, _) => Task.FromResult<TimeSpan?>(null)).Start(stop.Token);
-        await RecipeFixture.UntilAsync(static () => LateListener.Collect().ValuesOf("coordination.queue.oldest.age").Length > 0, "the worker has read its queue");
+        await RecipeFixture.UntilAsync(
+            static () => LateListener.Collect().Readings.Exists(static reading => reading.Instrument.Name == "coordination.queue.oldest.age"),
+            "the worker has read its queue");
 
         var listener = LateListener.Collect();
         await stop.CancelAsync();
