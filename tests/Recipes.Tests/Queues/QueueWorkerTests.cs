@@ -132,6 +132,7 @@ public sealed partial class QueueWorkerTests : IAsyncLifetime
             static options => options.MaxAttempts = 1);
 
         await _time.WaitForTimerAsync(3 * Second);
+        await RecipeFixture.UntilChildrenAsync(_client, Path, 1);
         Assert.Equal([1, 2], Seen);
         Assert.Empty(await RecipeFixture.ChildrenAsync(_client, Records));
         _time.Advance(3 * Second);
