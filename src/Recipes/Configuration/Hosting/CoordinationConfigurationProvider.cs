@@ -64,6 +64,7 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
         if (Hosted is { Policy: null } || (State.HasStarted && IsInChange))
             return;
 
+        Earlier.Copies?.Load(static source => (source as CoordinationConfigurationSource)?.Built);
         if (!State.HasStarted)
             Start();
         else if (!Loader!.Load(Source.ConnectTimeout))
@@ -79,6 +80,13 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
     }
 
     public override string ToString() => $"{nameof(CoordinationConfigurationProvider)} for {Settings.Root}";
+
+    /// <summary>Lets the listeners read a list again, because they may have read it before the copy of its source had changed.</summary>
+    public void OnCopyChanged()
+    {
+        if (State.HasStarted && (Values.HasLists || IsStale))
+            RequestReview(notify: Values.HasLists);
+    }
 
     /// <summary>Starts publishing whether this instance applied the configuration, unless that has already started or is disabled.</summary>
     public void StartReporting(string application)

@@ -126,6 +126,9 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>The host that checks the values. Null until one has chosen the values to start with.</summary>
     internal HostConfiguration? Host { get; set; }
 
+    /// <summary>The latest provider. A builder builds all its sources before it loads one.</summary>
+    internal CoordinationConfigurationProvider? Built { get; private set; }
+
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
@@ -138,7 +141,9 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
 
         var provider = new CoordinationConfigurationProvider(this, Hosted is null ? StartPolicy.WithoutHost(this, builder) : null, builder as IConfigurationRoot);
         provider.Earlier.IsBeingAdded = Hosted is null && builder is IConfigurationRoot && builder.Sources.LastOrDefault() == this;
-        return provider;
+        if (builder is not IConfigurationRoot && builder.Sources.IndexOf(this) is >= 0 and var position)
+            provider.Earlier.Copies = new(builder, position, provider.OnCopyChanged);
+        return Built = provider;
     }
 
     internal SourceSettings ToSettings()

@@ -15,9 +15,13 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <summary>Whether the provider is becoming the last one. A configuration lists it only after its first load.</summary>
     public bool IsBeingAdded { get; set; }
 
+    /// <summary>Takes the place of the configuration for a plain builder.</summary>
+    public SourceCopies? Copies { get; set; }
+
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
-    private List<IConfigurationProvider> All => [.. configuration?.Providers ?? [], .. IsBeingAdded ? [provider] : Array.Empty<IConfigurationProvider>()];
+    private List<IConfigurationProvider> All =>
+        [.. configuration?.Providers ?? Copies?.Providers ?? [], .. IsBeingAdded ? [provider] : Array.Empty<IConfigurationProvider>()];
 
     /// <summary>The earlier providers, latest first, or null if they are not known.</summary>
     private IConfigurationProvider[]? Providers => All is var all && all.IndexOf(provider) is >= 0 and var position ? [.. all.Take(position).Reverse()] : null;
@@ -67,19 +71,16 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <returns>Why the values must be rejected, or null.</returns>
     public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
     {
+        if (values.HasLists && Copies?.Complete() is { } unreadable)
+            return unreadable;
+
         using var scope = new SnapshotScope(new() { [provider] = values });
-        EarlierSources[] withLists = [.. All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists)];
-        string[] keys =
-        [
-            .. withLists.SelectMany(other => changed.Select(other.Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(other.HiddenAt))
-                .Distinct(StringComparer.OrdinalIgnoreCase)
-                .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key))),
-        ];
+        EarlierSources[] withLists =
+            [.. (Copies?.Stored ?? All.OfType<StoredProvider>()).Select(static other => other.Earlier).Where(static other => other.Stored.HasLists)];
+        string[] keys = [.. withLists.SelectMany(other => other.OverwritingDefaults(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
         return keys.Length == 0 ? null : new(OneLine(
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
             + "Store those keys too, or remove that element from the earlier source."));
-
-        bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();
     }
 
     private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
@@ -88,4 +89,11 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             .SelectMany(name => KeysAt(source, ConfigurationPath.Combine(path, name)));
         return source.TryGet(path, out string? value) && value is not null ? under.Prepend(path) : under;
     }
+
+    /// <summary>Lists the hidden keys whose null the binder would assign to a property, in the lists that contain some keys.</summary>
+    private IEnumerable<string> OverwritingDefaults(IEnumerable<string> keys) =>
+        keys.Select(Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(HiddenAt)
+            .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key)));
+
+    private bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();
 }

@@ -80,6 +80,7 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
     {
         Loader?.Dispose();
         _fallbackWriter.Dispose();
+        Earlier.Copies?.Dispose();
     }
 
     public Task ApplyAsync(SubtreeChanges changes)
