@@ -44,5 +44,5 @@ internal sealed class MisdirectionMiddleware(IOptions<HostedServiceNames> names)
 
     // A proxy or a redirect passes the header on, but to another socket or host. With IIS and HTTP.sys, applications share a socket by path.
     private bool IsMisdirected(HttpRequest request, string value) => !request.PathBase.HasValue
-        && SocketsOf(request.HttpContext.Connection).Any(socket => ServiceTarget.IsForOther(value, socket, request.Headers.Host, names.Value.All));
+        && ServiceTarget.IsForOther(value, SocketsOf(request.HttpContext.Connection), request.Headers.Host, names.Value.All);
 }
