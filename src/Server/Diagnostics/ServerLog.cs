@@ -239,7 +239,7 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
             switch (trace.Kind)
             {
                 case TraceKind.SessionExpired:
-                    LogExpired(logger, trace.Id, trace.Detail);
+                    LogExpired(logger, trace.Id, LogText.OneLine(trace.Detail));
                     break;
                 case TraceKind.QuotaExceeded or TraceKind.SequenceNearlyExhausted or TraceKind.SequenceExhausted or TraceKind.DigestMismatch:
                     if (_throttle.ShouldLog($"{trace.Kind}", TreeWarningsPerInterval))

@@ -58,6 +58,11 @@ internal sealed class Identities
 
     public int Count => _list.Length;
 
+    /// <summary>One user name for the log, or null. A client can claim any digest name, so a verified one comes first.</summary>
+    public string? MainUser => _list.Where(static identity => identity.Scheme != AccessControl.IpScheme)
+        .OrderBy(static identity => identity.Scheme is not (AccessControl.X509Scheme or AccessControl.SaslScheme))
+        .Select(AccessControl.UserOf).FirstOrDefault(static user => user.Length > 0);
+
     /// <summary>The memory that the added identities need beyond what every connection may use.</summary>
     public int ExcessBytes { get; private set; }
 

@@ -21,6 +21,9 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>The monotonic time until which this server rejects the session's reconnects, because its watches did not fit.</summary>
     public long RejectedUntil { get; set; } = long.MinValue;
 
+    /// <summary>The user and address of the session's latest connection to this server that has ended, or null.</summary>
+    public string? FormerClient { get; set; }
+
     /// <summary>Whether the closeSession transaction is in flight. The session's requests are dropped from then on.</summary>
     public bool IsClosing { get; set; }
 

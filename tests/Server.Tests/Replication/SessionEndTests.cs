@@ -20,6 +20,23 @@ public sealed class SessionEndTests
         Assert.Equal(silent.SessionId, Assert.Single(_driver.Trace, static trace => trace.Kind == TraceKind.SessionExpired).Id);
     }
 
+    [Theory]
+    [InlineData(null, false, "bob at ")]
+    [InlineData(null, true, "bob at ")]
+    [InlineData("CN=orders", true, "CN=orders at ")]
+    public void An_expiry_names_the_user_and_the_address_also_after_the_connection_has_ended(string? subject, bool disconnects, string user)
+    {
+        TestClient client = _driver.Connect(address: "192.0.2.7", certificateSubject: subject);
+        client.Call(OpCode.Auth, new AuthPacket(0, "digest", "bob:secret"u8.ToArray()));
+        if (disconnects)
+            client.Disconnect();
+
+        _driver.Advance(60_000);
+
+        TraceEvent expiry = Assert.Single(_driver.Trace, static trace => trace.Kind == TraceKind.SessionExpired);
+        Assert.Equal($"no heartbeat for 10000 ms; last seen on this server: {user}{client.Link.RemoteAddress}", expiry.Detail);
+    }
+
     [Fact]
     public void Restore_ends_all_sessions_and_new_zxids_continue_from_the_restored_zxid()
     {

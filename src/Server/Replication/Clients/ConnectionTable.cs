@@ -6,6 +6,8 @@ namespace Coordination.Server.Replication;
 /// <summary>The client connections, by id and by session. The replica closes connections only through this class.</summary>
 internal sealed class ConnectionTable(ReplicaContext context, AppliedState applied)
 {
+    private const int MaxUserLength = 200;
+
     private readonly SortedDictionary<long, ClientLink> _links = [];
     private readonly Dictionary<long, ClientLink> _bySession = [];
 
@@ -44,6 +46,13 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     /// the connection during a leader change. Such a session must not expire.
     /// </summary>
     public bool IsKeptWaiting(Session session) => TryGet(session.Id, out ClientLink? link) && (link.AwaitsSession || link.IsHeld);
+
+    /// <summary>Reports that a session expires, with its client if that has been connected to this server.</summary>
+    public void TraceExpiry(Session session, string reason)
+    {
+        string? client = TryGet(session.Id, out ClientLink? link) ? Describe(link) : session.FormerClient;
+        context.Trace(TraceKind.SessionExpired, session.Id, client is null ? reason : $"{reason}; last seen on this server: {client}");
+    }
 
     /// <summary>Closes a connection once its output is sent. If it is closed twice, the first reason is kept.</summary>
     public void Close(ClientLink link, CloseReason reason)
@@ -87,6 +96,9 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
         return any;
     }
 
+    private static string Describe(ClientLink link) =>
+        link.Identities.MainUser is { } user ? $"{user[..Math.Min(user.Length, MaxUserLength)]} at {link.RemoteAddress}" : $"{link.RemoteAddress}";
+
     /// <summary>Stops all requests, responses and events of a connection. Its writes in flight are still applied.</summary>
     private void Detach(ClientLink link)
     {
@@ -98,6 +110,9 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
         link.MarkClosed();
         applied.State.Watches!.RemoveAll(link);
         if (link.Session is { } session && TryGet(session.Id, out ClientLink? bound) && ReferenceEquals(bound, link))
+        {
             _bySession.Remove(session.Id);
+            session.FormerClient = session.IsClosing ? null : Describe(link);
+        }
     }
 }

@@ -88,7 +88,7 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     {
         session.IsClosing = true;
         table!.Remove(session.Id);
-        context.Trace(TraceKind.SessionExpired, session.Id, reason);
+        connections.TraceExpiry(session, reason);
         if (connections.TryGet(session.Id, out ClientLink? link))
             connections.Close(link, CloseReason.SessionExpired);
     }

@@ -130,7 +130,7 @@ internal sealed class Housekeeping(
 
     private void Expire(Session session, string reason)
     {
-        context.Trace(TraceKind.SessionExpired, session.Id, reason);
+        connections.TraceExpiry(session, reason);
         sessions.MarkClosing(session);
         ProposeClose(session.Id);
     }
