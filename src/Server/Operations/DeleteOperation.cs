@@ -92,7 +92,7 @@ internal sealed class DeleteOperation(OpCode code)
         if (!state.Tree.Delete(path, zxid, out Znode parent))
             return false;
 
-        state.Quotas.Deleted(path, length);
+        state.Quotas.Deleted(path, length, parent);
         if (state.Watches is { Count: > 0 } watches)
         {
             watches.Deleted(path, acl, parent.ClientPath, state.GoverningAcl(parent), zxid.Value);

@@ -162,6 +162,22 @@ public sealed class IdleParentTests
     }
 
     [Fact]
+    public void A_full_quota_is_searched_again_only_after_a_delete_that_can_leave_an_idle_parent()
+    {
+        QueueEntryTests.SetQuota(_client, "/locks", 3);
+        _client.Enter("/locks/a");
+        _client.Create("/locks/plain");
+        Assert.Equal(ErrorCode.QuotaExceeded, _client.Error(OpCode.Create2, QueueEntries.Request("/locks/a")));
+        Quota quota = _driver.Replica.State.Quotas.Find("/locks")!;
+
+        _client.Delete("/locks/plain");
+        Assert.Equal(0, quota.IdleZnodes);
+
+        _client.Delete("/locks/a/q0000000000");
+        Assert.Null(quota.IdleZnodes);
+    }
+
+    [Fact]
     public void The_largest_searched_quota_is_searched_although_concurrent_creates_have_exceeded_it()
     {
         QueueEntryTests.SetQuota(_client, "/locks", 10_000);

@@ -139,7 +139,7 @@ internal sealed class QuotaTable
             Change(path, length, 1);
     }
 
-    public void Deleted(string path, int length)
+    public void Deleted(string path, int length, Znode parent)
     {
         Applications.Changed(path, -1, -length);
         if (_quotas.Count == 0)
@@ -147,7 +147,8 @@ internal sealed class QuotaTable
 
         if (path.StartsWith(Below, StringComparison.Ordinal) && LimitedBy(path, LimitsName) is { } limited)
             _quotas.Remove(limited);
-        Change(path, -length, -1);
+        bool leavesIdleParent = parent is { ChildCount: 0, Stat.EphemeralOwner: ZnodeOwner.Container };
+        Change(path, -length, -1, leavesIdleParent);
     }
 
     /// <summary>Updates the usage after a znode's data is replaced.</summary>
@@ -168,12 +169,12 @@ internal sealed class QuotaTable
     private static string? LimitedBy(string path, string name) =>
         path.EndsWith(name, StringComparison.Ordinal) && path.Length > Root.Length + name.Length ? path[Root.Length..^name.Length] : null;
 
-    private void Change(string path, long bytes, int count)
+    private void Change(string path, long bytes, int count, bool leavesIdleParent = false)
     {
         if (Find(path) is not { } quota || _tree.Find(quota.UsagePath) is not { } znode)
             return;
 
-        if (count < 0 || quota.IdleZnodes > 0)
+        if (leavesIdleParent || quota.IdleZnodes > 0)
             quota.IdleZnodes = null;
         QuotaText usage = QuotaText.Read(znode.Data.Span);
         usage.Bytes = unchecked(usage.Bytes + bytes);
