@@ -1,6 +1,4 @@
 using System.Net.Mime;
-using System.Text;
-using Coordination.Client;
 using Coordination.Recipes;
 using Microsoft.AspNetCore.Http;
 
@@ -34,15 +32,9 @@ internal sealed class EventStreamWatch : IDisposable
 
     private static async Task RecordStreamAsync(Hold hold)
     {
-        ICoordinationClient client = hold.Context.Client;
         try
         {
-            if (await client.TryGetAsync(hold.Contender.Path) is not { } znode || znode.Stat.Czxid != hold.Contender.Czxid)
-                return;
-
-            string data = Encoding.UTF8.GetString(znode.Data.Span);
-            if (hold.IsHeld && WorkMarker.Read(data) is { Kind: LockWorkKind.Request })
-                await client.TrySetAsync(znode.Path, Encoding.UTF8.GetBytes(WorkMarker.AsStream(data)), znode.Stat.Version);
+            await ContenderData.RewriteAsync(hold.Context.Client, hold.Contender, data => hold.IsHeld ? WorkMarker.AsStream(data) : data);
         }
         catch (Exception)
         {

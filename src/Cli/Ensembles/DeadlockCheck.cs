@@ -9,7 +9,6 @@ namespace Coordination.Cli.Ensembles;
 /// <summary>The check of <c>doctor</c> for deadlocks.</summary>
 internal static class DeadlockCheck
 {
-    private const int MaxInFlight = 128;
     private const string Advice = "Break one of the locks with 'coordination break-lock'. " + LockCycle.Remedy;
 
     public static async Task<IEnumerable<Finding>> RunAsync(ICoordinationClient client, IEnumerable<Znode> contenders, CancellationToken cancellationToken)
@@ -22,25 +21,9 @@ internal static class DeadlockCheck
             from contender in queue.Contenders
             where contender.IsHolder || IsOld(contender)
             select contender.Path;
-        List<Znode> znodes = [];
-        foreach (ZnodePath[] batch in old.Chunk(MaxInFlight))
-            znodes.AddRange((await Task.WhenAll(batch.Select(ReadAsync))).OfType<Znode>());
-
-        return DeadlockFindings.Shorten(DeadlockFindings.Check(QueueRecognition.Describe(znodes), now)).Select(static cycle => cycle with { Advice = Advice });
+        IReadOnlyCollection<LockDescription> queues = await ContenderReads.DescribeAsync(client, old, cancellationToken);
+        return DeadlockFindings.Shorten(DeadlockFindings.Check(queues, now)).Select(static cycle => cycle with { Advice = Advice });
 
         bool IsOld(LockContender contender) => now - contender.Since > LockCycle.LongWait;
-
-        async Task<Znode?> ReadAsync(ZnodePath path)
-        {
-            try
-            {
-                return await client.TryGetAsync(path, cancellationToken);
-            }
-            catch (AccessDeniedException)
-            {
-                // The walk has reported the subtrees that this identity may not read.
-                return null;
-            }
-        }
     }
 }

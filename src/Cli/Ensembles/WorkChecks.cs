@@ -46,6 +46,7 @@ internal static class WorkChecks
                 findings.Add(new(Severity.Note, "skipped", gap, "See 'coordination queues'."));
         }
 
+        findings.AddRange(await LockChecks.OverdueAsync(client, tree.Contenders, cancellationToken));
         findings.AddRange(await LockChecks.RunAsync(client, tree.Contenders, partitioners, cancellationToken));
         findings.AddRange(await DeadlockCheck.RunAsync(client, tree.Contenders, cancellationToken));
         return findings;

@@ -55,5 +55,6 @@ internal static class ContenderFormat
             Work = contender.Work?.ToString(),
             contender.TraceId,
             ReleaseRequested = contender.IsReleaseRequested,
+            Overdue = contender.ExceededHoldTime is not null,
         };
 }

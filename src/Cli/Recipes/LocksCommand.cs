@@ -18,6 +18,8 @@ internal sealed class LocksCommand() : ScanCommand(
     {
         foreach (string deadlock in DeadlockFindings.Of(report.Locks, DateTimeOffset.UtcNow))
             call.Output.Warning($"{deadlock} See 'A lock is stuck' in docs/recipes/locks.md.");
+        foreach (Finding overdue in report.Locks.Select(LockFindings.CheckLimit).OfType<Finding>())
+            call.Output.Warning($"{overdue.Subject}: {overdue.Message}");
         return ListingOf(report);
     }
 

@@ -49,7 +49,7 @@ internal sealed class HealthChecks(
         Finding? young = cycles.Find(static cycle => !cycle.NeedsAttention);
         HashSet<string> explained = [.. lasting.SelectMany(static cycle => cycle.Paths)];
         IEnumerable<Finding?> waits = locks.Where(queue => !explained.Contains(queue.Path.Value))
-            .Select(queue => LockFindings.CheckHolder(queue, overdue) ?? LockFindings.Check(queue));
+            .Select(queue => LockFindings.CheckLimit(queue) ?? LockFindings.CheckHolder(queue, overdue) ?? LockFindings.Check(queue));
         return new(summary, [.. lasting, .. waits.OfType<Finding>()], scan.IsComplete, Gaps(scan))
         {
             Suspicion = young is null ? null : "Possible deadlock",

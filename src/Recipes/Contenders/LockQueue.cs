@@ -60,6 +60,9 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     /// <summary>Gets a value that indicates whether the holder was asked to release the lock, and has not read that request yet.</summary>
     public bool IsReleaseRequested { get; init; }
 
+    /// <summary>Gets the <see cref="LockOptions.MaximumHoldTime"/> that the holder has exceeded, or <see langword="null"/> if it has not.</summary>
+    public TimeSpan? ExceededHoldTime { get; init; }
+
     /// <summary>The list of the other locks that the caller held when it queued. See <see cref="HeldLock"/>.</summary>
     internal string? HeldLocks { get; private init; }
 
@@ -70,7 +73,7 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
 
     private static LockContender Describe(ContenderView view, int position)
     {
-        string text = ReleaseSignal.RemoveFrom(view.Text);
+        string unmarked = OverdueMark.RemoveFrom(view.Text), text = ReleaseSignal.RemoveFrom(unmarked);
         (string identity, string? traceParent) = ContenderIdentity.Read(text, out string? application);
         var since = DateTimeOffset.FromUnixTimeMilliseconds(view.Stat.Ctime);
         return new LockContender(view.Path, identity, view.Stat.EphemeralOwner, since, position, view.Stat.Czxid)
@@ -80,8 +83,9 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
             TraceParent = traceParent,
             Application = application,
             Work = WorkMarker.Read(text),
+            ExceededHoldTime = OverdueMark.LimitIn(view.Text),
             HeldLocks = HeldLock.ListIn(text),
-            IsReleaseRequested = text.Length < view.Text.Length,
+            IsReleaseRequested = text.Length < unmarked.Length,
         };
     }
 }

@@ -100,7 +100,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
 
     /// <summary>
     /// Creates the reader's znode with the current data of the writer's znode, so that a release request that the holder has not read yet
-    /// is not lost. The note of the writer's wait is left out.
+    /// is not lost. The note of the writer's wait and its <see cref="OverdueMark"/> are left out.
     /// </summary>
     private async Task<TransactionOutcome> CreateAsync(Contender reader, Hold write, CancellationToken cancellationToken)
     {
@@ -118,7 +118,10 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
 
             // The writer's data has changed, so retry with the new data. If its znode is gone, the retry fails with NoNode.
             if (await context.Client.TryGetAsync(writer, cancellationToken) is { } present)
-                (data, version) = (Encoding.UTF8.GetBytes(HeldLock.RemoveFrom(Encoding.UTF8.GetString(present.Data.Span))), present.Stat.Version);
+            {
+                string text = HeldLock.RemoveFrom(OverdueMark.RemoveFrom(Encoding.UTF8.GetString(present.Data.Span)));
+                (data, version) = (Encoding.UTF8.GetBytes(text), present.Stat.Version);
+            }
         }
     }
 }

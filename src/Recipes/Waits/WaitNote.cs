@@ -1,13 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Coordination.Client;
-using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
 /// <summary>
 /// The list of <see cref="HeldLock"/>s that a waiter adds to its znode. It is written in the background, and only once the caller waits, so
-/// it can neither fail nor delay a free lock. Every write checks the version, which protects a release request. Thread-safe.
+/// it can neither fail nor delay a free lock. Thread-safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "No wait handle is created.")]
 internal sealed class WaitNote
@@ -73,7 +72,7 @@ internal sealed class WaitNote
         try
         {
             Postpone(RetryDelay);
-            await RewriteAsync(HeldLock.RemoveFrom);
+            await ContenderData.RewriteAsync(_client, _waiter, HeldLock.RemoveFrom);
             _notes.Remove(this);
         }
         catch (Exception)
@@ -107,42 +106,21 @@ internal sealed class WaitNote
 
             // Data that has been replaced, as by Curator's release request, no longer describes the waiter.
             string own = Encoding.UTF8.GetString(_waiter.Data.Span);
-            if (!isNew || !await TrySetAsync(HeldLock.AddTo(own, _list), version: 0))
-                await RewriteAsync(data => data.EndsWith(own, StringComparison.Ordinal) ? HeldLock.AddTo(data, _list) : data);
+            if (!isNew || !await ContenderData.TrySetAsync(_client, _waiter, HeldLock.AddTo(own, _list), version: 0))
+                await ContenderData.RewriteAsync(_client, _waiter, data => data.EndsWith(own, StringComparison.Ordinal) ? HeldLock.AddTo(data, _list) : data);
             _isPostponed = false;
         }
         catch (Exception e)
         {
-            // The lock works without its note. A full quota or an outage can end, unlike an ACL or a size limit.
+            // The lock works without its note.
             _isPostponed = false;
-            if (e is CoordinationException { Code: ErrorCode.QuotaExceeded } || RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
+            if (ContenderData.MayRetryAfter(e))
                 Postpone(RetryDelay);
         }
         finally
         {
             _turn.Release();
         }
-    }
-
-    private async Task RewriteAsync(Func<string, string> change)
-    {
-        // A name without a UUID can belong to another contender by now.
-        while (await _client.TryGetAsync(_waiter.Path) is { } znode && znode.Stat.Czxid == _waiter.Czxid)
-        {
-            string data = Encoding.UTF8.GetString(znode.Data.Span);
-            string changed = change(data);
-            if (changed == data || await TrySetAsync(changed, znode.Stat.Version))
-                return;
-        }
-    }
-
-    /// <summary>Writes only in the waiter's session, because its path can be reused afterward.</summary>
-    private async Task<bool> TrySetAsync(string data, int version)
-    {
-        SessionInfo session = _client.Session;
-        return session.Id == _waiter.Owner
-            ? await _client.TrySetAsync(_waiter.Path, Encoding.UTF8.GetBytes(data), version, session.Lost) is not null
-            : throw new OperationCanceledException();
     }
 
     // A disposed timer ignores the change.

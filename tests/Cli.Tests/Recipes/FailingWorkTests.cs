@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Coordination.Cli.Tests.Applications;
 using Coordination.Client;
 using Coordination.Recipes;
@@ -69,6 +70,28 @@ public sealed class FailingWorkTests
 
         await CreateAsync(tool, $"/w/members/{Guid.NewGuid()}", "");
         Assert.Equal(JsonValueKind.Null, (await tool.SucceedAsync("partitions", "--json")).Json[0].GetProperty("unowned").ValueKind);
+    }
+
+    [Fact]
+    public async Task A_hold_past_its_limit_is_named_without_a_waiter_until_it_ends()
+    {
+        await using TestTool tool = await TestTool.StartAsync();
+        IDistributedLock within = tool.Client.CreateLock("/locks/within", new() { MaximumHoldTime = TimeSpan.FromHours(1) });
+        IDistributedLock past = tool.Client.CreateLock("/locks/past", new() { Identity = "web-1", MaximumHoldTime = TimeSpan.FromMilliseconds(1) });
+        await using IDistributedLockHandle healthy = await within.AcquireAsync();
+        const string Text = "/locks/past: Still held after the maximum hold time, although the work was canceled: web-1 (limit 1ms).";
+
+        await using (await past.AcquireAsync())
+        {
+            await Eventually.HoldsAsync(async () => (await past.InspectAsync()).Holder?.ExceededHoldTime is not null, static () => "the hold is not overdue.");
+
+            string report = (await tool.RunAsync("doctor")).Output;
+            Assert.Matches($"warning +{Regex.Escape(Text[..40])}", report);
+            Assert.DoesNotContain("/locks/within", report, StringComparison.Ordinal);
+            Assert.Contains(Text, (await tool.RunAsync("locks")).Error, StringComparison.Ordinal);
+        }
+
+        Assert.DoesNotContain("/locks/", (await tool.RunAsync("doctor")).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -35,6 +35,21 @@ public sealed class OverviewTests
     }
 
     [Fact]
+    public async Task A_hold_that_exceeds_its_limit_becomes_a_problem_without_a_waiter()
+    {
+        await using Site site = await Site.StartAsync();
+        const string Holder = "/locks/slow/_c_1-lock-0000000001";
+        await site.CreateAsync(Holder, "web-1 _c_queue=Converter", CreateKind.Ephemeral);
+        JsonNode overview = await site.ViewAsync("overview", static data => Areas(data).All(static area => (bool)area["isChecked"]!));
+        Assert.Empty(Areas(overview).SelectMany(Problems));
+
+        await site.Client.SetAsync(Holder, "web-1 _c_queue=Converter;overdue=120000"u8.ToArray());
+
+        overview = await site.ViewAsync("overview", static data => Areas(data).SelectMany(Problems).Any());
+        Assert.Contains("queue handler Converter on web-1 (limit 2m", Assert.Single(Areas(overview).SelectMany(Problems)).ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Old_holders_are_a_fact_that_leaves_out_partitions_jobs_and_elections()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });

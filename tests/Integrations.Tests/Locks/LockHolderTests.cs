@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Recipes;
+using Coordination.Recipes.Inspection;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -66,6 +67,36 @@ public sealed class LockHolderTests : IClassFixture<ServerFixture>, IAsyncDispos
 
         await Eventually.HoldsAsync(
             () => Array.TrueForAll(tokens, static token => token.IsCancellationRequested), static () => "a token was not canceled.");
+        await UntilOverdueAsync(5);
+    }
+
+    [Theory]
+    [InlineData(ContenderNaming.Curator, null)]
+    [InlineData(ContenderNaming.Curator, "nightly backup")]
+    [InlineData(ContenderNaming.Medallion, null)]
+    public async Task A_holder_is_overdue_only_after_its_own_hold_however_long_it_waited(ContenderNaming naming, string? identity)
+    {
+        RecipeContext context = _host.Services.GetRequiredService<RecipeContext>();
+        var mutex = new DistributedLock(context, "a", "/locks/a", new() { Naming = naming, Identity = identity, MaximumHoldTime = Limit });
+        IDistributedLockHandle first = await Client.CreateLock("/locks/a", new() { Naming = naming }).AcquireAsync();
+        Task<IDistributedLockHandle> waiting = mutex.AcquireAsync().AsTask();
+        await Eventually.HoldsAsync(async () => (await mutex.InspectAsync()).Waiters.Any(), static () => "nobody waits.");
+        _clock.Advance(2 * Limit);
+        await first.DisposeAsync();
+
+        await using (await waiting)
+        {
+            LockContender holder = (await mutex.InspectAsync()).Holder!;
+            Assert.Null(holder.ExceededHoldTime);
+
+            _clock.Advance(Limit);
+
+            await UntilOverdueAsync(1);
+            LockContender overdue = (await mutex.InspectAsync()).Holder!;
+            Assert.Equal((holder.Identity, holder.Application, Limit), (overdue.Identity, overdue.Application, overdue.ExceededHoldTime));
+        }
+
+        await using IDistributedLockHandle next = await mutex.AcquireAsync(Hang.Limit);
     }
 
     [Fact]
@@ -118,6 +149,11 @@ public sealed class LockHolderTests : IClassFixture<ServerFixture>, IAsyncDispos
 
         Assert.Contains(message, thrown.Message, StringComparison.Ordinal);
     }
+
+    private Task UntilOverdueAsync(int holders) => Eventually.HoldsAsync(
+        async () => (await RecipeInspector.ScanAsync(Client, "/locks")).Locks.SelectMany(static one => one.Holders)
+            .Count(static holder => holder.ExceededHoldTime == Limit) == holders,
+        static () => "a holder is not marked as overdue.");
 
     private async Task LoggedAsync(int id, string text)
     {

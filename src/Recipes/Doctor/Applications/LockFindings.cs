@@ -29,6 +29,20 @@ internal static class LockFindings
         return holders.Length == 0 ? null : $"{Count(holders.Length, "lock holder")} queued over a minute ago: {WorkFindings.Some(holders)}.";
     }
 
+    /// <summary>Names the holders that have reported that they exceed their maximum hold time.</summary>
+    public static Finding? CheckLimit(LockDescription queue)
+    {
+        string[] holders =
+        [
+            .. from holder in queue.Holders
+               where holder.ExceededHoldTime.HasValue
+               let owner = holder.Work is { } work ? $"{Clip(work.ToString())} on {NameOf(holder)}" : NameOf(holder)
+               select $"{owner} (limit {Duration(holder.ExceededHoldTime.GetValueOrDefault())})",
+        ];
+        string text = $"Still held after the maximum hold time, although the work was canceled: {WorkFindings.Some(holders)}.";
+        return holders.Length == 0 ? null : RecipeFindings.Found("locks", queue.Path.Value, text, isSevere: false) with { Path = queue.Path.Value };
+    }
+
     public static Finding? CheckHolder(LockDescription queue, Dictionary<ZnodePath, RequestHold> overdue)
     {
         if (queue.Holders.FirstOrDefault() is not { } holder || !overdue.TryGetValue(holder.Path, out RequestHold? hold))

@@ -5,6 +5,8 @@ namespace Coordination.Recipes;
 /// <summary>Cancels the work of a holder that exceeds its maximum hold time. It never releases the lock, because the work may still run.</summary>
 internal static class HoldTimeLimit
 {
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
     /// <summary>Starts the limit, if any. Call it when the application gets the hold, so that the wait for further locks does not count.</summary>
     public static Hold Start(Hold hold, TimeSpan? maximumHoldTime)
     {
@@ -26,6 +28,29 @@ internal static class HoldTimeLimit
         hold.Loss.IsOverdue = true;
         hold.Loss.Cancel();
         hold.Context.Logger.HoldTimeExceeded(hold.Contender.Path, limit);
+        _ = MarkAsync(hold, limit);
         await ended;
+    }
+
+    /// <summary>Tells <c>doctor</c> and the dashboard. Never fails.</summary>
+    private static async Task MarkAsync(Hold hold, TimeSpan limit)
+    {
+        using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
+        Task ended = hold.Ended;
+        while (!ended.IsCompleted)
+        {
+            try
+            {
+                await ContenderData.RewriteAsync(hold.Context.Client, hold.Contender, data => OverdueMark.AddTo(data, limit));
+                return;
+            }
+            catch (Exception e)
+            {
+                if (!ContenderData.MayRetryAfter(e))
+                    return;
+            }
+
+            await ended.WaitAsync(RetryDelay, hold.Context.Time, CancellationToken.None).ConfigureAwait(RetryRules.NoThrow);
+        }
     }
 }
