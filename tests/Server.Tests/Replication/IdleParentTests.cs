@@ -164,9 +164,9 @@ public sealed class IdleParentTests
     [Fact]
     public void A_full_quota_is_searched_again_only_after_a_delete_that_can_leave_an_idle_parent()
     {
-        QueueEntryTests.SetQuota(_client, "/locks", 3);
+        QueueEntryTests.SetQuota(_client, "/locks", 4);
         _client.Enter("/locks/a");
-        _client.Create("/locks/plain");
+        _client.CreateOrFail("/locks/plain");
         Assert.Equal(ErrorCode.QuotaExceeded, _client.Error(OpCode.Create2, QueueEntries.Request("/locks/a")));
         Quota quota = _driver.Replica.State.Quotas.Find("/locks")!;
 
