@@ -10,7 +10,7 @@ server=
 dashboard=
 trap '[ -z "$dashboard" ] || kill "$dashboard" || true; [ -z "$server" ] || kill "$server"; rm -rf "$output"' EXIT
 
-# Runs the README's pack command with another output folder. It must print no warning.
+# Runs the README's pack command without precompiling the tool, which takes two minutes; the full suite does that. It must print no warning.
 dotnet pack --output "$output" --verbosity quiet -warnaserror
 
 failures=0
