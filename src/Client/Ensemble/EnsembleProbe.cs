@@ -17,7 +17,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
             throw new ArgumentOutOfRangeException(nameof(options), options.Timeout, "The timeout must be positive and at most one day.");
 
         (ServerAddress[] listed, _) = ConnectionStringParser.Parse(connectionString(), allowUnusualChroot: true);
-        List<ServerProbe> probes = [.. listed.Distinct().Select(address => new ServerProbe(address, tls, options.Timeout, Time))];
+        List<ServerProbe> probes = [.. listed.Distinct().Select(address => CreateProbe(address, options.Timeout))];
         bool hadSession = client.State == SessionState.Connected;
         EnsembleServer[] servers = await Task.WhenAll(probes.Select(probe => probe.GetStatusAsync(cancellationToken)));
         if (servers.Any(static server => IsServingMember(server) && server.RestoreHold is null))
@@ -115,6 +115,9 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
             return [];
 
         return [.. missing.Where(member => EnsembleServers.AddressOf(member, tls is not null) is not null)
-            .Select(member => new ServerProbe(EnsembleServers.AddressOf(member, tls is not null)!.Value, tls, timeout, Time) { Id = member.Id })];
+            .Select(member => CreateProbe(EnsembleServers.AddressOf(member, tls is not null)!.Value, timeout, member.Id))];
     }
+
+    private ServerProbe CreateProbe(ServerAddress address, TimeSpan timeout, long? id = null) =>
+        new(address, tls, timeout, Time) { Id = id, HasConnected = client.Session.Id != 0 };
 }

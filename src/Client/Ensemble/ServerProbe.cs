@@ -20,6 +20,9 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
 
     public long? Id { get; set; }
 
+    /// <summary>Whether the client has had a session. If it has, a silent server is no sign that TLS is missing.</summary>
+    public bool HasConnected { get; init; }
+
     /// <summary>Creates the TLS options in place of the client's current ones.</summary>
     public Func<SslClientAuthenticationOptions>? TlsOverride { get; init; }
 
@@ -53,7 +56,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
             return (null, e switch
             {
                 // A TLS port treats a plain-text command as an incomplete TLS record and waits for more, which causes this timeout.
-                OperationCanceledException when tls is null => $"No answer within {DurationText.Of(timeout)}. {TlsHint}",
+                OperationCanceledException when tls is null && !HasConnected => $"No answer within {DurationText.Of(timeout)}. {TlsHint}",
                 OperationCanceledException => $"No answer within {DurationText.Of(timeout)}.",
                 SocketException => Sentence(e.Message),
                 AuthenticationException => $"The TLS handshake failed: {Sentence(e.GetBaseException().Message)}",
