@@ -27,6 +27,34 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
             "[...document.querySelectorAll('.card')].filter(card => card.scrollWidth > card.clientWidth).map(card => card.id)"));
     }
 
+    [Theory]
+    [InlineData("light")]
+    [InlineData("dark")]
+    public async Task Every_badge_has_the_contrast_that_small_text_needs(string scheme)
+    {
+        IPage page = await fixture.OpenAsync();
+
+        double[] contrasts = await page.EvaluateAsync<double[]>("""
+            scheme => ['', 'good', 'warn', 'bad'].map(tone => {
+                document.documentElement.style.colorScheme = scheme;
+                const badge = document.getElementById('lock-badge');
+                badge.dataset.tone = tone;
+                const canvas = new OffscreenCanvas(1, 1).getContext('2d');
+                const paint = color => {
+                    canvas.fillStyle = color;
+                    canvas.fillRect(0, 0, 1, 1);
+                    const [r, g, b] = [...canvas.getImageData(0, 0, 1, 1).data].map(value => ((value / 255 + .055) / 1.055) ** 2.4);
+                    return .2126 * r + .7152 * g + .0722 * b + .05;
+                };
+                paint(getComputedStyle(badge.closest('.card')).backgroundColor);
+                const luminances = [paint(getComputedStyle(badge).backgroundColor), paint(getComputedStyle(badge).color)];
+                return Math.max(...luminances) / Math.min(...luminances);
+            })
+            """, scheme);
+
+        Assert.All(contrasts, static contrast => Assert.InRange(contrast, 4.5, 21));
+    }
+
     [Fact]
     public async Task Page_shows_loading_and_disables_its_controls_until_data_arrives()
     {
