@@ -37,7 +37,7 @@ export async function readLoaded(name, parameters) {
     for (;;) {
         const reply = await read(name, parameters);
         if (reply.error) throw new Error(reply.error);
-        if (!reply.connected) throw new Error('The dashboard is not connected to a server.');
+        if (!reply.connected) throw new Error(reply.problem);
         if (reply.data && reply.age < 2000) return reply.data;
     }
 }

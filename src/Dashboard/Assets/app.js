@@ -4,8 +4,9 @@ import { refreshApplications, showApplications } from './applications.js';
 import { clients } from './clients.js';
 import { configuration } from './configuration.js';
 import { h, hasSelection, update } from './dom.js';
+import { dismissDialogs } from './editor.js';
 import { ensemble } from './ensemble.js';
-import { duration, setClock, text } from './format.js';
+import { duration, setClock, staleAfter, text } from './format.js';
 import { history } from './history.js';
 import { jobs } from './jobs.js';
 import { elections, locks } from './locks.js';
@@ -22,7 +23,6 @@ import { search, znodes } from './znodes.js';
 const pages = new Map(Object.entries({ overview, locks, elections, partitions, services, jobs, queues, configuration, history, znodes, search, clients, ensemble }));
 const interval = 1000;
 const loadingInterval = 100;
-const staleAfter = 5000;
 const [main, heading, content, status, banner] = ['main', 'heading', 'content', 'status', 'banner'].map(id => document.getElementById(id));
 
 let view, parameters, place, timer, reply, failure, shownAt;
@@ -32,6 +32,7 @@ let isSignedOut = false;
 
 function navigate() {
     takeToken();
+    dismissDialogs();
     const route = current();
     const name = pages.has(route.page) ? route.page : 'overview';
     parameters = route.parameters;
@@ -69,7 +70,7 @@ async function refresh() {
     if (isSignedOut) return showLogin(outcome.message);
     failure = outcome instanceof Error ? outcome.message : null;
     if (!failure) reply = outcome;
-    if (!failure) refreshApplications();
+    refreshApplications(!failure && reply.connected);
     const isLoading = !failure && reply.connected && !reply.error && (!reply.data || reply.data.scan?.isComplete === false);
     if (!document.hidden && !isPaused) timer = setTimeout(refresh, isLoading ? loadingInterval : interval);
     if (!failure) show();
@@ -96,7 +97,9 @@ function show() {
         const hadFocus = content.contains(document.activeElement);
         update(content, view.render(reply.data, reply));
         if (hadFocus && !content.contains(document.activeElement)) main.focus({ preventScroll: true });
-        if (reply.connected || view.worksOffline || !shownAt) shownAt = Date.now() - reply.age;
+        if (reply.connected || view.worksOffline || !shownAt) shownAt = Date.now() - reply.age - reply.scanAge;
+    } else if (!reply.connected && !shownAt) {
+        update(content, empty('No data yet', 'This page loads as soon as a server responds.'));
     } else if (reply.error && !shownAt) {
         update(content, empty('Cannot show this page', text(reply.error, 1000)));
     }
@@ -104,7 +107,7 @@ function show() {
 
 function problem() {
     if (failure) return failure;
-    if (!reply.connected) return `Not connected to a server. ${reply.problem ?? ''}`;
+    if (!reply.connected) return reply.problem;
     if (reply.error && shownAt) return reply.error;
     return reply.age > staleAfter ? 'The server is slow to respond.' : null;
 }
@@ -113,7 +116,8 @@ function showStatus() {
     if (isSignedOut || (!reply && !failure)) return;
     const reason = problem();
     const isHeld = isPaused || hasSelection(content);
-    const [label, tone] = reason ? ['Stale', 'bad'] : isHeld ? ['Paused', 'warn'] : ['Live', 'good'];
+    const [label, tone] = reason ? ['Stale', 'bad'] : isHeld ? ['Paused', 'warn']
+        : reply.scanAge > staleAfter ? [`${duration(reply.age + reply.scanAge)} old`, 'warn'] : ['Live', 'good'];
     update(status,
         reply?.server && h('span', { class: 'muted server', key: 'server', title: 'The connected server' }, reply.server),
         reply && !reply.canWrite && badge('Read-only'),

@@ -1,7 +1,7 @@
 import { h } from './dom.js';
 import { number, size, text } from './format.js';
-import { link } from './route.js';
-import { badge, empty, filter, muted, pager, table, title } from './widgets.js';
+import { current, link } from './route.js';
+import { badge, filter, muted, nothing, pager, table, title } from './widgets.js';
 
 const states = { Valid: ['Valid', 'dot good'], Expiring: ['Expires soon', 'dot warn'], Expired: ['Expired', 'dot bad'] };
 
@@ -13,7 +13,8 @@ export const clients = () => ({
             unknown && h('p', { class: 'note', key: 'unknown' }, text(unknown, 1000)),
             applications.length > 0 && h('div', { class: 'card', key: 'applications' }, applicationTable(applications)),
             list.total > 0 && h('div', { class: 'card', key: 'identities' }, identityTable(list.items)),
-            list.total === 0 && !unknown && empty('No clients found', 'A client appears here while its session is connected.')),
+            list.total === 0 && (current().parameters.filter ? applications.length === 0 : !unknown)
+                && nothing(null, 'No clients found', 'A client appears here while its session is connected.')),
         pager(list),
     ],
 });

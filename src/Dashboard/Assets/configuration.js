@@ -1,4 +1,4 @@
-import { applications } from './applications.js';
+import { applications, otherRoots } from './applications.js';
 import { h } from './dom.js';
 import { create, edit, reveal } from './editor.js';
 import { age, exact, size, text } from './format.js';
@@ -19,13 +19,14 @@ export const configuration = ({ app, path }) => ({
         !app && !path && applications().length > 0 && h('nav', { class: 'chips', key: 'applications', 'aria-label': 'Other configurations' },
             muted('Each application has its own:'),
             applications().map(item => h('a', { key: item.root, href: link('configuration', { app: item.root }) }, exact(item.name, 40)))),
+        otherRoots('configuration', [data.path, ...data.roots.map(status => status.root)], data.roots.length === 0 && data.keys.total === 0),
         data.roots.length > 0 && h('div', { class: 'card roots', key: 'roots' }, data.roots.map(root)),
         data.sections.length > 0 && h('nav', { class: 'chips', key: 'sections', 'aria-label': 'Sections' }, data.sections.map(path =>
             h('a', { key: path, href: link('configuration', { path }) }, exact(path.slice(path.lastIndexOf('/') + 1), 40)))),
         summary(data.keys.total, 'key', data.scan),
         data.keys.total > 0
             ? h('div', { class: 'card', key: 'keys' }, keys(data, canWrite))
-            : nothing(data.scan, 'No keys', 'Nothing under ', h('code', null, exact(data.path)), ' matches.'),
+            : nothing(data.scan, 'No keys', 'Nothing is stored under ', h('code', null, exact(data.path)), '.'),
         pager(data.keys),
     ],
 });

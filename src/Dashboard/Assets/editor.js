@@ -14,15 +14,23 @@ export const note = (tone, message) => h('p', { class: `note ${tone}` }, text(me
 export function openDialog(title, path, ...content) {
     const dialog = h('dialog', { 'aria-labelledby': 'dialog-title', onclose: () => dialog.remove() },
         h('h2', { id: 'dialog-title' }, title, ' ', h('code', null, exact(path))), content);
+    dialog.route = location.hash;
     document.body.append(dialog);
     dialog.showModal();
     return dialog;
 }
 
+/** Closes the dialogs of a view that the browser has left, as Escape does. An editor with unsaved changes therefore stays. */
+export function dismissDialogs() {
+    for (const dialog of document.querySelectorAll('dialog')) {
+        if (dialog.route !== location.hash && dialog.dispatchEvent(new Event('cancel', { cancelable: true }))) dialog.close();
+    }
+}
+
 /** Returns the click handler of a dialog's button that writes. The button is disabled while it waits, and works again after a failure. */
 export const sending = (notes, act) => async ({ currentTarget: sender }) => {
     sender.disabled = true;
-    update(notes);
+    update(notes, h('p', { class: 'busy' }, 'Working'));
     try {
         await act();
     } catch (error) {
@@ -98,8 +106,9 @@ export const create = (parent, isKey) => new Editor(parent, null, { page: isKey 
 export function remove(path, value, onDeleted) {
     const notes = h('div', { role: 'alert' });
     const send = sending(notes, async () => {
-        finish(dialog, 'Deleted.', await write('delete', { path, version: value.version, created: value.created }));
+        const result = await write('delete', { path, version: value.version, created: value.created });
         onDeleted();
+        finish(dialog, 'Deleted.', result);
     });
     const cancel = button('Cancel', () => dialog.close());
     const dialog = openDialog('Delete', path,

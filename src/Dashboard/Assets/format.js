@@ -37,6 +37,9 @@ export function size(bytes) {
     return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} KiB` : `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }
 
+/** Data that is older than this is not live. */
+export const staleAfter = 5000;
+
 let clockOffset = 0;
 
 /** Ages use the application's clock, which is closer to the servers' clocks than the viewer's is. */

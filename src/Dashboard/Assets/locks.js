@@ -10,7 +10,7 @@ const namings = { Kazoo: 'kazoo', Medallion: 'DistributedLock' };
 
 const lockWords = {
     page: 'locks', title: 'Locks', noun: 'lock', holder: 'Holder', waiters: 'Waiters', waiter: 'Waiting', member: 'contender',
-    description: 'Holders and their waiters.', age: 'Since queued',
+    description: 'Holders and their waiters.', age: 'Since queued', asked: 'asked to release',
     advice: 'If a lock stays taken, see "A lock is stuck" in docs/recipes/locks.md.',
     hint: 'A lock appears here while a client holds it.',
 };
@@ -18,6 +18,7 @@ const lockWords = {
 const electionWords = {
     page: 'elections', title: 'Elections', noun: 'election', holder: 'Leader', waiters: 'Next in line', waiter: 'Standby', member: 'participant',
     description: 'Every election with its leader, and the participants that take over next.', age: 'Since joined',
+    asked: 'handover pending',
     hint: 'An election appears here while it has a participant.',
 };
 
@@ -61,7 +62,10 @@ const failing = failures => h('section', { class: 'card', key: 'failures' },
 const grouped = partitioners => h('div', { class: 'card', key: 'partitioners' }, partitioners.map(({ path, locks }) =>
     h('p', { key: path }, h('a', { class: 'name', href: link('partitions', { path }) }, exact(path)), ` has ${count(locks, 'partition lock')}.`)));
 
-const asked = contender => contender.isAsked && [' ', badge('asked to release', 'warn')];
+/** The leaders that this page has asked to resign. A leader removes the request from its znode as soon as it has read it. */
+const resigning = new Set();
+
+const asked = (contender, words) => (contender.isAsked || resigning.has(contender.path)) && [' ', badge(words.asked, 'warn')];
 
 const details = contender => [
     contender.work && h('div', { key: 'work' }, h('code', null, text(contender.work))),
@@ -92,7 +96,8 @@ function confirmHandover(leader, election) {
     const notes = h('div', { role: 'alert' });
     const send = sending(notes, async () => {
         update(notes, note('info', 'Waiting for the new leader.'));
-        const reply = await write('handover', { path: leader.path, created: leader.token });
+        resigning.add(leader.path);
+        const reply = await write('handover', { path: leader.path, created: leader.token }).finally(() => resigning.delete(leader.path));
         dialog.close();
         toast(`The new leader is ${reply.leader}. ${reply.warning ?? ''}`.trim());
         dispatchEvent(new Event('written'));
@@ -132,7 +137,7 @@ function overview(list, words, canWrite) {
             cells: [
                 [h('a', { class: 'name', href: link(words.page, { path: item.path }) }, exact(item.path)), labels(item, words)],
                 [lines(item.holders, holder => [
-                    h('span', { class: 'holder' }, processLabel(holder), mode(holder), asked(holder)),
+                    h('span', { class: 'holder' }, processLabel(holder), mode(holder), asked(holder, words)),
                     item.holderCount === 1 && details(holder),
                 ]), more(item.holderCount, item.holders)],
                 lines(item.holders, holder => age(holder.since)),
@@ -154,7 +159,7 @@ function queue(list, words, canWrite, lock) {
         cells: [
             [muted(`${number((list.page - 1) * list.pageSize + i + 1)}. `),
                 h('a', { class: 'name', href: link('znodes', { path: contender.path }) }, processLabel(contender)), details(contender)],
-            [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared'), asked(contender)],
+            [contender.isHolder ? badge(words.holder, 'good') : badge(words.waiter), contender.isShared && muted(' shared'), asked(contender, words)],
             age(contender.since),
             token(contender),
             contender.session ? h('code', null, contender.session) : '–',

@@ -1,6 +1,6 @@
 import { ownerOf } from './applications.js';
 import { h } from './dom.js';
-import { age, count, exact, number, text } from './format.js';
+import { age, count, duration, exact, number, staleAfter, text } from './format.js';
 import { link } from './route.js';
 import { badge, muted, table, title } from './widgets.js';
 
@@ -31,6 +31,8 @@ export const overview = () => ({
 
 const pageOf = area => link(area.name, { sort: area.name === 'locks' && area.total > 0 && 'waiters' });
 
+const isOld = area => area.isChecked && area.scanAge > staleAfter;
+
 const toneOf = found => found.some(problem => problem.isSevere) ? 'bad' : 'warn';
 
 /** Good news needs every check to have finished. */
@@ -41,6 +43,7 @@ function verdict(areas, total) {
         : !areas.every(area => area.isChecked) ? ['Not everything has been checked', '']
         : areas.some(area => area.note && area.name === 'ensemble') ? ['Some servers could not be checked', 'warn']
         : areas.some(area => area.note) ? ['Some znodes could not be checked', 'warn']
+        : areas.some(isOld) ? ['No problems found in the last scan', '']
         : ['No problems found', 'good'];
     return h('p', { class: `note dot verdict ${tone}`, key: 'verdict', role: 'status' }, label);
 }
@@ -49,11 +52,11 @@ function tile(area, connected) {
     const [label, tone] = area.total > 0 ? [count(area.total, 'problem'), toneOf(area.problems)]
         : area.suspicion ? [area.suspicion, 'warn']
         : area.isChecked && area.note ? ['Partly checked', 'warn']
-        : area.isChecked ? ['OK', 'good']
+        : area.isChecked ? ['OK', isOld(area) ? '' : 'good']
         : area.error || !connected ? ['Not checked', 'warn'] : ['Checking', ''];
     return h('section', { class: 'card tile', key: area.name },
         h('h2', null, h('a', { href: pageOf(area) }, names[area.name])),
-        h('div', null, badge(label, `dot ${tone}`)),
+        h('div', null, badge(label, `dot ${tone}`), isOld(area) && muted(` ${duration(area.scanAge)} ago`)),
         area.summary && h('div', null, area.summary.replace(/(\d) /g, '$1\u00a0')),
         (area.error ?? area.note) && muted(text(area.error ?? area.note, 500)));
 }

@@ -1,7 +1,7 @@
 import { h } from './dom.js';
 import { note } from './editor.js';
 import { age, exact, number, text } from './format.js';
-import { current, link } from './route.js';
+import { link } from './route.js';
 import { badge, filter, muted, nothing, pager, processLabel, summary, table, title } from './widgets.js';
 
 const tones = { Running: 'good', Failing: 'bad', Waiting: 'info', Unowned: 'info' };
@@ -13,10 +13,9 @@ export const partitions = ({ path }) => ({
         : title('Partitions', "Each instance's share, and the partitions that fail, wait or have no owner.", filter('Filter by path, partition or owner')),
     render: ({ scan, list }) => [
         summary(list.total, 'partitioner', scan),
-        list.total === 0 && (!path && current().parameters.filter
-            ? nothing(scan, 'Nothing matches the filter', 'Clear the filter to see all partitioners.')
-            : nothing(scan, 'No partitioners found', 'A partitioned service appears here while an instance runs it.')),
+        list.total === 0 && nothing(scan, 'No partitioners found', 'A partitioned service appears here while an instance runs it.'),
         h('div', { class: 'stack', key: 'partitioners' }, list.items.map(item => card(item, Boolean(path)))),
+        path && list.items[0]?.partitions.total === 0 && nothing(scan, 'No partitions', 'No instance has reported a partition yet.'),
         pager(path && list.total > 0 ? list.items[0].partitions : list),
     ],
 });

@@ -10,8 +10,16 @@ export const queues = ({ path, item }) => ({
     heading: () => !path ? title('Queues', 'The backlog of each queue, and its failing items.', filter('Filter queues'))
         : item ? title(exact(item), ['An item of ', h('a', { href: link('queues', { path }) }, exact(path)), '.'])
         : title(exact(path), 'All items: those that fail, those in work, and then the oldest.', filter('Filter by name')),
-    render: (data, reply) => !path ? list(data, reply) : item ? content(path, data, reply) : [card(data, reply), pager(data.rows)],
+    render: (data, reply) => !path ? list(data, reply) : item ? content(path, data, reply) : one(path, data, reply),
 });
+
+function one(path, queue, reply) {
+    if (!queue.isNoQueue) {
+        return [card(queue, reply), queue.isRead && queue.rows.total === 0 && nothing(null, 'No items', 'The queue is empty.'), pager(queue.rows)];
+    }
+    return empty('No queue found', h('a', { href: link('znodes', { path }) }, exact(path)),
+        queue.exists ? ' has no queue items, and no sign of a consumer.' : ' does not exist.', ' A queue appears here once it has an item.');
+}
 
 const list = ({ scan, hint, list }, reply) => [
     summary(list.total, 'queue', scan),
@@ -36,12 +44,18 @@ const content = (path, item, reply) => !item.path ? empty('No such item', 'It ha
         h('section', { class: 'card' }, rows(path, [item], reply)),
         h('section', { class: 'card' },
             h('header', null, h('h2', null, 'Content'), item.total > 1 && muted(`${item.elements.length} of ${count(item.total, 'element')}`)),
-            item.elements?.map(element => block(element.text ?? element.hex, element.text == null ? 'binary' : 'text'))
-                ?? h('p', { class: 'muted' }, 'The dashboard has no permission to read this item.')));
+            elements(item)));
+
+function elements(item) {
+    if (!item.elements) return h('p', { class: 'muted' }, 'The dashboard has no permission to read this item.');
+    return (item.total > 0 ? item.elements : [{ text: '' }]).map(({ text, hex }) =>
+        text === '' ? h('p', { class: 'muted' }, 'The content is empty.') : block(text ?? hex, text == null ? 'binary' : 'text'));
+}
 
 const state = (item, now) => [
     item.attempts > 0 && [badge(item.isParked ? 'Parked' : 'Failing', `dot ${item.keepsFailing ? 'bad' : 'warn'}`), ' '],
     item.consumer != null ? [badge('In work', 'dot info'), ' ', processLabel({ identity: item.consumer })]
+        : item.isRetried ? muted('Retry requested. No consumer has taken the item yet.')
         : item.delayedUntil > now ? muted(`next attempt in ${duration(item.delayedUntil - now)}`)
         : item.attempts === 0 && badge('Waiting', 'dot'),
     item.exception && h('div', null, h('code', null, text(item.exception))),

@@ -8,9 +8,12 @@ export const muted = (...content) => h('span', { class: 'muted' }, content);
 
 export const empty = (title, ...hint) => h('div', { class: 'card empty', key: 'empty' }, h('strong', null, title), h('p', null, hint));
 
-/** The empty state of a finished scan. It does not claim that nothing exists if the scan left something out. */
-export const nothing = (scan, title, ...hint) =>
-    scan.isComplete && empty(scan.skipped > 0 || scan.isTruncated ? `${title} in the znodes that could be read` : title, hint);
+/** The empty state of a list, once its scan, if any, has finished. It does not claim that nothing exists if something is left out. */
+export function nothing(scan, ...message) {
+    if (scan?.isComplete === false) return null;
+    const [title, ...hint] = current().parameters.filter ? ['Nothing matches the filter', 'Clear the filter to see everything.'] : message;
+    return empty(scan?.skipped > 0 || scan?.isTruncated ? `${title} in the znodes that could be read` : title, hint);
+}
 
 /** Names a process in the same way on every page. */
 export function processLabel({ application, identity, session }) {

@@ -21,6 +21,7 @@ export const search = parameters => ({
     render: data => [
         h('div', { class: 'bar', key: 'bar' }, breadcrumbs('znodes', data.path)),
         summary(data.results.total, 'result', data.scan),
+        data.scan.isComplete && h('p', { class: 'muted', key: 'time' }, 'Searched ', age(data.time, ' ago'), '. Search again to see later changes.'),
         data.results.total > 0
             ? h('div', { class: 'card', key: 'results' }, table('Results', [['Path'], ['Found in', 'w15']], data.results.items.map(item => ({
                 key: item.path,

@@ -23,7 +23,9 @@ internal sealed class ZnodeEditor(
         AccessDeniedException => new(StatusCodes.Status403Forbidden, "The znode's ACL does not permit the dashboard's client to do this."),
         OutcomeUnknownException => new(
             StatusCodes.Status503ServiceUnavailable, "The connection was lost, and the write may have been applied. Check the current value."),
-        ConnectionUnavailableException or SessionLostException => new(StatusCodes.Status503ServiceUnavailable, exception.Message),
+        ConnectionUnavailableException => new(
+            StatusCodes.Status503ServiceUnavailable, "The dashboard could not reach a server. Check the current value before you try again."),
+        SessionLostException => new(StatusCodes.Status503ServiceUnavailable, exception.Message),
         { Code: ErrorCode.BadVersion } => Conflict(exception.Message),
         { Code: ErrorCode.NoAuth } => new(StatusCodes.Status403Forbidden, exception.Message),
         _ => new(StatusCodes.Status422UnprocessableEntity, exception.Message),
@@ -91,7 +93,7 @@ internal sealed class ZnodeEditor(
             throw Conflict("The configuration was changed again after your edit. Nothing was written. Roll it back from the history.");
         Refuse(FindError(plan));
         return await target.CommitAsync(
-            plan, Invariant($"Undo revision {revision}"), () => Log(change, "undid the last change of"), cancellationToken);
+            plan, Invariant($"{UndoneRevisions.Undo}{revision}"), () => Log(change, "undid the last change of"), cancellationToken);
     });
 
     public Task<JsonObject> PurgeAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>

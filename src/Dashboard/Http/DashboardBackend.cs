@@ -25,6 +25,7 @@ internal sealed class DashboardBackend
         var logger = new OneLineLogger(services.GetRequiredService<ILoggerFactory>().CreateLogger(DashboardLog.Category));
         _work = new(logger, options.IdleTimeout, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
         _reads = new(_work, MaxViews);
+        Connection = new(Client);
 
         var reader = new ZnodeReader(Client, limits.MaxReplySize);
         var sharedReader = new ZnodeReader(Client.SharedServices?.Client ?? options.SharedServicesClient ?? Client, limits.MaxReplySize);
@@ -36,7 +37,7 @@ internal sealed class DashboardBackend
         var znodes = new ZnodeViews(reader, inheritance, _work);
         var history = new HistoryViews(Client, applications, options.ConfigurationPath);
         var ensemble = new EnsembleSampler(Client);
-        var overview = new OverviewView(Client, new(Client, scans, applications, ensemble, _work), _work);
+        var overview = new OverviewView(Connection, new(Client, scans, applications, ensemble, _work), _work);
         Editor = new(Client, options.ConfigurationPath, options.Validate, logger, () =>
         {
             searches.ForgetRollouts();
@@ -69,6 +70,8 @@ internal sealed class DashboardBackend
 
     public ICoordinationClient Client { get; }
 
+    public ConnectionCheck Connection { get; }
+
     public ZnodeEditor Editor { get; }
 
     public JobEditor Jobs { get; }
@@ -92,6 +95,10 @@ internal sealed class DashboardBackend
     public async Task<JsonObject> WriteAsync(
         Func<DashboardBackend, ZnodeChange, CancellationToken, Task<JsonObject>> apply, ZnodeChange change, CancellationToken aborted)
     {
+        // A client without a session ID has not failed yet. It connects on its first call.
+        if (Client.Session.Id != 0 && Connection.FindProblem() is { } problem)
+            throw new RequestRejectedException(StatusCodes.Status503ServiceUnavailable, $"Nothing was changed. {problem}");
+
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(aborted, _work.Stopping);
         try
         {

@@ -90,7 +90,7 @@ internal sealed class DashboardEndpoints
         bool canWrite = await _guard.CanWriteAsync(context);
         DashboardBackend backend = _backend.Value;
         ReadResult? result = await backend.ReadAsync(ViewRequest.From(context.Request));
-        string? problem = backend.Client.ConnectionProblem;
+        string? problem = backend.Connection.FindProblem();
         await SendAsync(context, writer =>
         {
             writer.WriteStartObject();
@@ -101,6 +101,7 @@ internal sealed class DashboardEndpoints
             writer.WriteString("server", backend.Client.Session.Server?.ToString());
             writer.WriteString("error", result?.Error);
             writer.WriteNumber("age", (long)(result?.Age.TotalMilliseconds ?? 0));
+            writer.WriteNumber("scanAge", (long)(result?.ScanAge.TotalMilliseconds ?? 0));
             writer.WritePropertyName("data");
             writer.WriteRawValue(result?.Json ?? "null"u8, skipInputValidation: true);
             writer.WriteEndObject();

@@ -26,12 +26,13 @@ internal sealed class HistoryViews(ICoordinationClient client, ApplicationScans 
             shown = await ConfigurationTarget.OfPageAsync(client, nested.FirstOrDefault(page), user: "", cancellationToken);
         ZnodePath root = shown?.Writer.Root ?? page;
         IReadOnlyList<ConfigurationRevision> revisions = shown is null ? [] : await shown.Writer.GetHistoryAsync(cancellationToken);
+        Dictionary<long, ConfigurationRevision> undone = UndoneRevisions.Find(revisions);
         return new()
         {
             ["path"] = root.Value,
             ["scan"] = ViewJson.Progress(chroots),
             ["nested"] = ViewJson.List(nested.Where(other => other != root).Select(static other => (JsonNode)other.Value)),
-            ["revisions"] = ViewJson.List(revisions.Select(static revision => new JsonObject
+            ["revisions"] = ViewJson.List(revisions.Select(revision => new JsonObject
             {
                 ["number"] = revision.Number,
                 ["kind"] = revision.Kind.ToString().ToLowerInvariant(),
@@ -40,6 +41,8 @@ internal sealed class HistoryViews(ICoordinationClient client, ApplicationScans 
                 ["message"] = revision.Message,
                 ["keys"] = ViewJson.List(revision.Keys.Select(static key => (JsonNode)ViewJson.Clip(key))),
                 ["keyCount"] = revision.KeyCount,
+                ["undoneBy"] = undone.GetValueOrDefault(revision.Number)?.Number,
+                ["isRejected"] = undone.GetValueOrDefault(revision.Number)?.Message == UndoneRevisions.AfterRejection,
             })),
         };
     }

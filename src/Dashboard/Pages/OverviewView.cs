@@ -1,11 +1,10 @@
 using System.Text.Json.Nodes;
-using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
 /// <summary>Combines the health checks. Each check has its own read, so that a slow or failed check does not hide the others.</summary>
-internal sealed class OverviewView(ICoordinationClient client, HealthChecks checks, BackgroundWork work)
+internal sealed class OverviewView(ConnectionCheck connection, HealthChecks checks, BackgroundWork work)
 {
     private const string Ensemble = "ensemble";
 
@@ -28,16 +27,17 @@ internal sealed class OverviewView(ICoordinationClient client, HealthChecks chec
     };
 
     /// <summary>
-    /// Returns a check's result, unless it is stale and could falsely look healthy. While the client is disconnected, only the result of
+    /// Returns a check's result, unless it is stale and could falsely look healthy. While no server responds, only the result of
     /// the ensemble check is shown.
     /// </summary>
     private async Task<JsonObject> ReadAsync(string name, ZnodePath root, Func<ZnodePath, CancellationToken, Task<AreaHealth?>> check)
     {
         ReadResult? result = await _reads.GetOrAdd((name, root), idle => new(work, async token => (await check(root, token))?.ToJson(), ReuseFor, idle))
             .GetAsync();
-        bool isCurrent = result?.Age < StaleAfter && (name == Ensemble || client.ConnectionProblem is null);
+        bool isCurrent = result?.Age < StaleAfter && (name == Ensemble || connection.FindProblem() is null);
         JsonObject area = isCurrent && result?.Json is { } json ? JsonNode.Parse(json)!.AsObject() : new AreaHealth("", [], IsChecked: false).ToJson();
         area["name"] = name;
+        area["scanAge"] = result?.ScanAge.TotalMilliseconds;
         area["error"] ??= result?.Error;
         return area;
     }

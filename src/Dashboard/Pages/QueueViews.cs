@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Coordination.Protocol;
+using Coordination.Recipes;
 using Coordination.Recipes.Doctor;
 using Coordination.Recipes.Inspection;
 
@@ -51,6 +52,7 @@ internal sealed class QueueViews(ApplicationScans applications)
         ["exception"] = item.Record?.Exception,
         ["keepsFailing"] = item.KeepsFailing,
         ["isParked"] = item.IsParked,
+        ["isRetried"] = item.Record is { RetryNow: true },
         ["delayedUntil"] = item.DelayedUntil?.ToUnixTimeMilliseconds(),
         ["warning"] = QueueActions.DeleteWarning(item),
     };
@@ -58,6 +60,9 @@ internal sealed class QueueViews(ApplicationScans applications)
     private async Task<JsonObject> QueueAsync(ZnodePath path, ViewRequest request, CancellationToken cancellationToken)
     {
         QueueStatus queue = (await applications.Queues.ReadAsync([path], failingOnly: false, cancellationToken))[0];
+        if (queue.Problem is null && !await QueueSearch.IsQueueAsync(applications.Queues.Client, path, queue.Names, cancellationToken))
+            return new() { ["isNoQueue"] = true, ["exists"] = await applications.Queues.Client.StatOrZerosAsync(path, cancellationToken) is not null };
+
         ListPage<string> page = request.PageOf(
             [.. queue.Failing.Select(static item => item.Path.Name).Concat(queue.InWork).Union(queue.Names, StringComparer.Ordinal).Where(request.Matches)]);
         return Describe(queue, new(await applications.Queues.ReadItemsAsync(path, page.Items, cancellationToken), page.Number, page.Total));

@@ -30,7 +30,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Appli
         if (terms.Text.Length == 0)
             throw new RequestRejectedException(StatusCodes.Status400BadRequest, "Enter the text to search for.");
 
-        PathScan Create() => new(reader, root, (batch, token) => MatchAsync(batch, terms, token), MaxResults, repeats: false);
+        PathScan Create() => new(reader, root, (batch, token) => MatchAsync(batch, terms, token), MaxResults) { Repeats = false };
         if (await ScanAsync((root, terms), Create, cancellationToken) is not { } scan)
             return null;
 
@@ -38,6 +38,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Appli
         {
             ["path"] = root.Value,
             ["scan"] = ViewJson.Progress(scan),
+            ["time"] = scan.Time.ToUnixTimeMilliseconds(),
             ["results"] = request.PageOf(scan.Items).ToJson(path =>
                 new JsonObject { ["path"] = path.Value, ["foundIn"] = NameMatches(path, terms) ? "name" : "value" }),
         };
@@ -46,7 +47,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Appli
     public async Task<JsonObject?> ConfigurationAsync(ViewRequest request, CancellationToken cancellationToken)
     {
         ZnodePath root = request.Path ?? ApplicationMap.Join(request.App, configurationPath);
-        PathScan Create() => new(reader, root, (batch, _) => batch.Where(znode => IsKey(znode, root)).ToAsyncEnumerable(), MaxKeys, repeats: true);
+        PathScan Create() => new(reader, root, (batch, _) => batch.Where(znode => IsKey(znode, root)).ToAsyncEnumerable(), MaxKeys);
         if (await ScanAsync(root, Create, cancellationToken) is not { } scan)
             return null;
 

@@ -31,6 +31,8 @@ internal sealed class BackgroundWork(ILogger logger, TimeSpan idleTimeout, Cance
     /// <summary>Returns the message that viewers see for a failed read, and logs the failure if it is unexpected.</summary>
     public string Describe(Exception exception)
     {
+        if (exception is ConnectionUnavailableException { InnerException: null })
+            return "The dashboard could not reach a server.";
         if (exception is CoordinationException or RequestRejectedException or NotSupportedException or InvalidDataException or TimeoutException)
             return exception.Message;
         if (exception is ObjectDisposedException or OperationCanceledException)

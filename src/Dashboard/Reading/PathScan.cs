@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -8,22 +7,12 @@ namespace Coordination.Dashboard;
 /// <summary>Scans a subtree and collects the paths, but not the values, of the matching znodes.</summary>
 /// <param name="match">Selects the matches from a batch of znodes whose data has not been read.</param>
 /// <param name="limit">The number of matches at which the scan stops.</param>
-/// <param name="repeats">Whether the scan runs again to stay current.</param>
 internal sealed class PathScan(
-    ZnodeReader reader, ZnodePath root, Func<List<Znode>, CancellationToken, IAsyncEnumerable<Znode>> match, int limit, bool repeats)
-    : Scan<ZnodePath>
+    ZnodeReader reader, ZnodePath root, Func<List<Znode>, CancellationToken, IAsyncEnumerable<Znode>> match, int limit)
+    : Scan<ZnodePath>(reader.Client)
 {
-    protected override async Task RunAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            long start = Stopwatch.GetTimestamp();
-            await PassAsync(cancellationToken);
-            if (!repeats)
-                return;
-            await Task.Delay(PauseAfter(Stopwatch.GetElapsedTime(start), TimeSpan.FromSeconds(1)), cancellationToken);
-        }
-    }
+    protected override Task RunAsync(CancellationToken cancellationToken) =>
+        RunPassesAsync(PassAsync, TimeSpan.FromSeconds(1), whilePaused: null, cancellationToken);
 
     private async Task PassAsync(CancellationToken cancellationToken)
     {

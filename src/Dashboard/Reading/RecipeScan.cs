@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes.Inspection;
@@ -11,12 +10,10 @@ namespace Coordination.Dashboard;
 /// </param>
 /// <param name="maxDataBytes">The size of the largest value to read.</param>
 internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIndex<T> index, Func<Znode, bool> isCandidate, int maxDataBytes)
-    : Scan<T>
+    : Scan<T>(reader.Client)
 {
     private const int MaxPostponed = 100_000;
     private const int MaxAssignmentBytes = 1024 * 1024;
-
-    private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// Changed znodes that are not indexed until the walk ends, because the walk had not reached their recipe. Indexing a lock waiter's
@@ -27,6 +24,9 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     private int _visited;
     private SkippedZnodes _skipped = SkippedZnodes.None;
     private bool _reachedLimit;
+
+    /// <summary>Whether the last pass found that a watch reports every change to the indexed znodes.</summary>
+    private bool _isWatched;
 
     /// <summary>The most znodes that one pass visits.</summary>
     public int Limit { get; init; } = int.MaxValue;
@@ -69,7 +69,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     /// <returns>False if the tracker is no longer valid.</returns>
     private async Task<bool> PassAsync(IZnodeChangeTracker? tracker, CancellationToken cancellationToken)
     {
-        long start = Stopwatch.GetTimestamp();
+        Schedule.BeginPass();
 
         // The walk finds only existing znodes, so reread the indexed ones to detect deletions that raised no event.
         await RefreshAsync([.. index.Znodes.Select(static znode => znode.Path)], cancellationToken);
@@ -89,18 +89,11 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         _postponed.Clear();
         (_visited, _skipped, _reachedLimit) = (walk.Visited, walk.Skipped, walk.IsTruncated);
         Publish(isComplete: true, unfinished: null);
+        Schedule.EndPass();
+        _isWatched = tracker is not null && !index.Znodes.Any(static znode => ZnodeReader.IsDenied(znode) || znode.Data.Length < znode.Stat.DataLength);
 
         // Repeat the walk periodically, because servers send no events for ACL changes or for znodes that the client may not read.
-        TimeSpan took = Stopwatch.GetElapsedTime(start);
-        TimeSpan pause = tracker is null || index.Znodes.Any(static znode => ZnodeReader.IsDenied(znode) || znode.Data.Length < znode.Stat.DataLength)
-            ? PauseAfter(took, TimeSpan.FromSeconds(2))
-            : PauseAfter(took * 10, TimeSpan.FromMinutes(1));
-        return await FollowAsync(tracker, pause, cancellationToken);
-    }
-
-    private async Task<bool> FollowAsync(IZnodeChangeTracker? tracker, TimeSpan duration, CancellationToken cancellationToken)
-    {
-        for (long start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < duration;)
+        while (!(_isWatched ? Schedule.IsDue(TimeSpan.FromMinutes(1), factor: 100) : Schedule.IsDue(TimeSpan.FromSeconds(2))))
         {
             await Task.Delay(UpdateInterval, cancellationToken);
             if (!await ApplyChangesAsync(tracker, cancellationToken))
@@ -129,6 +122,8 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         }
 
         await RefreshAsync(due, cancellationToken);
+        if (_isWatched && IsComplete)
+            Schedule.MarkCurrent();
         return true;
     }
 

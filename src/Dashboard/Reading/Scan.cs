@@ -7,11 +7,15 @@ internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, Sk
 {
     /// <summary>The znodes that describe partitioners and failing work, if the scan keeps them.</summary>
     public IEnumerable<Znode> Work { get; init; } = [];
+
+    public DateTimeOffset Time { get; } = DateTimeOffset.UtcNow;
 }
 
 /// <summary>Work that runs in the background while a view needs it, and publishes its results as they arrive.</summary>
-internal abstract class Scan<T>
+internal abstract class Scan<T>(ICoordinationClient client)
 {
+    protected static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
+
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(60);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
@@ -24,11 +28,18 @@ internal abstract class Scan<T>
     /// </summary>
     protected bool IsComplete => _state is { IsComplete: true };
 
+    /// <summary>Whether the scan runs again to stay current.</summary>
+    public bool Repeats { get; init; } = true;
+
+    protected ScanSchedule Schedule { get; } = new(() => client.Session, TimeProvider.System);
+
     /// <summary>Returns the current state, after a brief wait so that a small tree's result is in the first response.</summary>
     /// <returns>Null if there is no result yet.</returns>
     public async Task<ScanState<T>?> GetAsync(CancellationToken cancellationToken)
     {
         await _firstPass.Task.WaitAsync(Grace, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (Repeats)
+            ScanAges.Add(Schedule.Age);
         return _failure is { } failure ? throw new RequestRejectedException(status: 503, failure) : _state;
     }
 
@@ -54,8 +65,22 @@ internal abstract class Scan<T>
         return this;
     }
 
-    /// <summary>Returns how long to pause after a pass, so that scanning takes about a tenth of the total time.</summary>
-    protected static TimeSpan PauseAfter(TimeSpan work, TimeSpan minimum) => TimeSpan.FromTicks(Math.Max(minimum.Ticks, work.Ticks * 10));
+    /// <summary>Runs passes, and pauses so that scanning takes about a tenth of the total time.</summary>
+    protected async Task RunPassesAsync(Func<CancellationToken, Task> pass, TimeSpan minimumPause, Action? whilePaused, CancellationToken cancellationToken)
+    {
+        do
+        {
+            Schedule.BeginPass();
+            await pass(cancellationToken);
+            Schedule.EndPass();
+            while (Repeats && !Schedule.IsDue(minimumPause))
+            {
+                whilePaused?.Invoke();
+                await Task.Delay(UpdateInterval, cancellationToken);
+            }
+        }
+        while (Repeats);
+    }
 
     /// <summary>Runs the scan. It is called again after a failure.</summary>
     protected abstract Task RunAsync(CancellationToken cancellationToken);

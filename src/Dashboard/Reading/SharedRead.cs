@@ -11,6 +11,9 @@ internal sealed record ReadResult(byte[]? Json, string? Error)
     private readonly long _readAt = Stopwatch.GetTimestamp();
 
     public TimeSpan Age => Stopwatch.GetElapsedTime(_readAt);
+
+    /// <summary>The age of the oldest scan that the read used, at the time of the read.</summary>
+    public TimeSpan ScanAge { get; init; }
 }
 
 /// <summary>Shares one read of a view among its viewers. A slow read runs in the background, and a later request gets the result.</summary>
@@ -34,6 +37,7 @@ internal sealed class SharedRead(
         }
 
         await reading.WaitAsync(MaxWait, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ScanAges.Add(_latest?.ScanAge ?? TimeSpan.Zero);
         return _latest;
     }
 
@@ -41,13 +45,14 @@ internal sealed class SharedRead(
     {
         try
         {
+            var scans = ScanAges.Begin();
             if (await read(idle) is not { } data)
                 return;
 
             var json = new ArrayBufferWriter<byte>();
             await using (var writer = new Utf8JsonWriter(json))
                 data.WriteTo(writer);
-            _latest = new(json.WrittenSpan.ToArray(), Error: null);
+            _latest = new(json.WrittenSpan.ToArray(), Error: null) { ScanAge = scans.Oldest };
         }
         catch (Exception e)
         {

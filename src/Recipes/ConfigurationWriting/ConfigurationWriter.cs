@@ -269,7 +269,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         Dictionary<ZnodePath, ZnodeContent> contents = await _history.ReadReplacedAsync(stored.Head, changes, cancellationToken);
         ConfigurationPlan plan = contents.Count == 0 ? new(stored) : stored.PlanZnodes(contents);
         (plan.Revision, plan.CrossesGap, plan.UndoneChangeCount) = (revision, crossesGap, changes.Length);
-        plan.DefaultMessage = Invariant($"Roll back to revision {revision}");
+        plan.DefaultMessage = Invariant($"{UndoneRevisions.RollBack}{revision}");
         return plan;
     }
 

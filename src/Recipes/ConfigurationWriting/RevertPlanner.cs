@@ -38,7 +38,7 @@ internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfigur
         if (plan.After.Values.Keys.SelectMany(key => RivalsOf(key, plan)).ToArray() is [var rival, ..])
             throw Conflict(rival, Invariant($"was set after revision {change.Number}, and has a key that the revert would restore"));
 
-        plan.DefaultMessage = Invariant($"Revert revision {change.Number}");
+        plan.DefaultMessage = Invariant($"{UndoneRevisions.Revert}{change.Number}");
         return plan;
 
         // The root holds a JSON document, and its children are not part of it.

@@ -19,6 +19,14 @@ internal static class QueueSearch
         path.Value.EndsWith(AttemptRecord.DirectorySuffix, StringComparison.Ordinal)
         && ZnodePath.TryParse(path.Value[..^AttemptRecord.DirectorySuffix.Length], provider: null, out ZnodePath queue) ? queue : default(ZnodePath?);
 
+    /// <summary>Determines whether a path that a user named is a queue. A queue without items also shows in its consumers' znodes.</summary>
+    public static async Task<bool> IsQueueAsync(ICoordinationClient client, ZnodePath path, IReadOnlyList<string> children, CancellationToken cancellationToken) =>
+        await client.StatOrZerosAsync(path, cancellationToken) is { } stat
+        && (IsEmptyQueue(path, stat)
+            || (await ExamineAsync(client, path, children, cancellationToken)).IsQueue
+            || await client.StatOrZerosAsync(AttemptRecord.DefaultLocksOf(path), cancellationToken) is { Czxid: not 0 }
+            || await client.StatOrZerosAsync(AttemptRecord.DirectoryOf(path), cancellationToken) is { Czxid: not 0 });
+
     /// <summary>Determines whether a znode is a queue, with at most two requests.</summary>
     /// <returns>The answer, and the children that are neither items nor attempt records.</returns>
     public static async Task<(bool IsQueue, IReadOnlyList<string> Others)> ExamineAsync(

@@ -25,6 +25,28 @@ public sealed class HistoryTests
         Assert.Equal("""[{"application":"shop","identity":"h/1"}]""", JsonNode.Parse(saved)!["rollout"]!["appliedBy"]?.ToJsonString());
     }
 
+    /// <summary>Each change is its key and its message. The messages are those that release 0.11.0 stored.</summary>
+    [Theory]
+    [InlineData("1 by 2 rejected", "A:", "A:Undo a change that an instance rejected", "A:")]
+    [InlineData("2 by 3 rejected, 1 by 3 rejected", "A:", "B:", "A:Undo a change that an instance rejected")]
+    [InlineData("2 by 3", "A:", "A:", "A:Undo revision 2")]
+    [InlineData("2 by 3, 1 by 3", "A:", "B:", "A:Revert revision 1")]
+    [InlineData("2 by 3", "A:", "A:", "A:Roll back to revision 1")]
+    [InlineData("1 by 2 rejected", "A:", "A:Undo a change that an instance rejected", "A:Roll back to revision 1")]
+    [InlineData("", "A:", "A:Revert revision one", "A:Roll back to revision 9223372036854775807")]
+    public async Task The_history_marks_the_revisions_that_have_an_undone_change(string expected, params string[] changes)
+    {
+        await using Site site = await Site.StartAsync();
+        var writer = new ConfigurationWriter(site.Client, "/config");
+        foreach (string[] change in changes.Select(static change => change.Split(':')))
+            await writer.SetAsync(change[0], Guid.NewGuid().ToString(), change[1]);
+
+        JsonNode history = await site.ViewAsync("history");
+
+        Assert.Equal(expected, string.Join(", ", history["revisions"]!.AsArray().Where(static row => row!["undoneBy"] is not null)
+            .Select(static row => $"{row!["number"]} by {row["undoneBy"]}{((bool)row["isRejected"]! ? " rejected" : "")}")));
+    }
+
     [Theory]
     [InlineData("/config/shop /config/stock", "history", "/config 0 /config/shop /config/stock")]
     [InlineData("/config/shop /config", "history", "/config 2 /config/shop")]

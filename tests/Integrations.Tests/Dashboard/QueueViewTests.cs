@@ -9,6 +9,28 @@ namespace Coordination.Dashboard.Tests;
 
 public sealed class QueueViewTests
 {
+    [Theory]
+    [InlineData("/queues/mails", true)]
+    [InlineData("/queues/drained", true)]
+    [InlineData("/work/consumed", true)]
+    [InlineData("/queues/mails-locks", false)]
+    [InlineData("/queues/missing", false)]
+    [InlineData("/queues", false)]
+    [InlineData("/", false)]
+    public async Task Only_a_queue_is_shown_as_one_even_if_it_is_empty(string path, bool isQueue)
+    {
+        await using Site site = await Site.StartAsync();
+        var mails = new TestQueue(site.Client);
+        await mails.LockAsync(await mails.PutAsync());
+        await site.Client.DeleteAsync((await new TestQueue(site.Client, "/queues/drained").PutAsync()).Path);
+        await site.CreateAsync("/work/consumed");
+        await site.CreateAsync("/work/consumed-locks");
+
+        JsonNode view = await site.ViewAsync($"queues?path={path}");
+
+        Assert.Equal(isQueue, view["depth"] is not null);
+    }
+
     [Fact]
     public async Task A_read_only_user_sees_a_failing_item_and_its_content_only_on_request()
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
@@ -9,7 +8,7 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Dashboard;
 
 /// <summary>Finds the chroots at and under a root: those of registered applications at once, and the others by a walk.</summary>
-internal sealed class ApplicationScan(ZnodeReader reader, ZnodePath root, CoordinationDashboardOptions options) : Scan<ZnodePath>
+internal sealed class ApplicationScan(ZnodeReader reader, ZnodePath root, CoordinationDashboardOptions options) : Scan<ZnodePath>(reader.Client)
 {
     private volatile ZnodePath[] _jobParents = [];
     private volatile ImmutableSortedSet<ZnodePath> _queues = [];
@@ -25,15 +24,8 @@ internal sealed class ApplicationScan(ZnodeReader reader, ZnodePath root, Coordi
 
     public string NameOf(ZnodePath chroot) => _registered.FirstOrDefault(application => application.Root == chroot)?.Name ?? chroot.Value;
 
-    protected override async Task RunAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            long start = Stopwatch.GetTimestamp();
-            await PassAsync(cancellationToken);
-            await Task.Delay(PauseAfter(Stopwatch.GetElapsedTime(start), TimeSpan.FromSeconds(2)), cancellationToken);
-        }
-    }
+    protected override Task RunAsync(CancellationToken cancellationToken) =>
+        RunPassesAsync(PassAsync, TimeSpan.FromSeconds(2), whilePaused: null, cancellationToken);
 
     private async Task PassAsync(CancellationToken cancellationToken)
     {

@@ -41,13 +41,15 @@ internal sealed class ApplicationScans(ZnodeReader reader, BackgroundWork work, 
         return await scan.GetAsync(cancellationToken) is { } state ? state with { Items = scan.Queues } : null;
     }
 
-    /// <summary>Builds the view that fills the application selector.</summary>
+    /// <summary>Builds the view that fills the application selector, and lists the configuration roots that instances report.</summary>
     public async Task<JsonObject?> ListAsync(CancellationToken cancellationToken)
     {
         ApplicationScan scan = Under(ZnodePath.Root);
         return await scan.GetAsync(cancellationToken) is not { } state ? null : new()
         {
             ["scan"] = ViewJson.Progress(state),
+            ["roots"] = ViewJson.List((await RootStatus.FindRootsAsync(reader.Client, state.Items, cancellationToken))
+                .Select(static root => (JsonNode)root.Value)),
             ["items"] = ViewJson.List(state.Items.Remove(ZnodePath.Root)
                 .Select(chroot => new JsonObject { ["root"] = chroot.Value, ["name"] = ViewJson.Clip(scan.NameOf(chroot)) })),
         };
