@@ -36,5 +36,5 @@ internal static class UndoneRevisions
         : NumberAfter(Undo, undo.Message) ?? NumberAfter(Revert, undo.Message) ?? NumberAfter(RollBack, undo.Message) + 1;
 
     private static long? NumberAfter(string prefix, string? message) => message?.StartsWith(prefix, StringComparison.Ordinal) == true
-        && long.TryParse(message.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+        && uint.TryParse(message.AsSpan(prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out uint number) ? number : null;
 }

@@ -38,7 +38,7 @@ public sealed class OutageTests(Chromium chromium) : IAsyncDisposable
             windows[route] = await OpenLiveAsync(site, route);
 
         await site.Server.StopAsync();
-        await Expect(windows["locks"].Page.Locator("#banner")).ToContainTextAsync(SixSecondsOrMore);
+        await ShowsOldAsync(windows["locks"].Page.Locator("#banner"));
         await Task.WhenAll(_windows.Select(static window => window.ShowsAsync("Stale", "#state")));
         await site.Server.RestartAsync();
         await windows["configuration"].ShowsAsync("Live", "#state");
@@ -95,12 +95,13 @@ public sealed class OutageTests(Chromium chromium) : IAsyncDisposable
         await using FaultProxy link = FaultProxy.Start(server.ConnectionString);
         await using Site site = await Site.StartAsync(connectionString: link.ConnectionString);
         await site.CreateAsync("/a/b/c/d/e/f/g/h/i/j");
-        link.DelayToClient = TimeSpan.FromMilliseconds(50);
         DashboardWindow overview = await OpenLiveAsync(site, "overview"), queues = await OpenLiveAsync(site, "queues");
 
-        await Expect(queues.Page.Locator("#state")).ToContainTextAsync(SixSecondsOrMore);
-        await Expect(overview.Page.Locator(".tile", new() { HasText = "Queues" })).ToContainTextAsync(SixSecondsOrMore);
-        await Expect(overview.Page.Locator("#state")).ToContainTextAsync(SixSecondsOrMore);
+        link.DelayToClient = TimeSpan.FromMilliseconds(50);
+
+        await ShowsOldAsync(queues.Page.Locator("#state"));
+        await ShowsOldAsync(overview.Page.Locator(".tile", new() { HasText = "Queues" }));
+        await ShowsOldAsync(overview.Page.Locator("#state"));
         await ShopTourTests.SaveAsync(overview.Page, "old", ColorScheme.Light);
     }
 
@@ -112,7 +113,7 @@ public sealed class OutageTests(Chromium chromium) : IAsyncDisposable
             await OpenLiveAsync(site, route);
         DashboardWindow search = await OpenLiveAsync(site, "search?text=a");
 
-        await Expect(search.Page.Locator("#content")).ToContainTextAsync(SixSecondsOrMore);
+        await ShowsOldAsync(search.Page.Locator("#content"));
 
         await Task.WhenAll(_windows.Select(static window => Expect(window.Page.Locator("#state")).ToHaveTextAsync("Live")));
     }
@@ -144,6 +145,9 @@ public sealed class OutageTests(Chromium chromium) : IAsyncDisposable
         foreach (DashboardWindow window in _windows)
             await window.DisposeAsync();
     }
+
+    private static Task ShowsOldAsync(ILocator element) =>
+        Expect(element).ToContainTextAsync(SixSecondsOrMore, new() { Timeout = (float)Hang.Limit.TotalMilliseconds });
 
     private async Task<DashboardWindow> OpenLiveAsync(Site site, string route)
     {
