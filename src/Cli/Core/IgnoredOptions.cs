@@ -72,13 +72,14 @@ internal static class IgnoredOptions
         if (Is(call, "restore") && !Has(call, "--subtree"))
             return "To restore only its root, pass --subtree / instead of a data directory.";
         if (Is(call, "cert issue") && !IssuesForPerson(call))
-            return "It applies only to a person, with --read-only or --full.";
+            return "It applies only to a person, with --config, --read-only or --full.";
         if (Is(call, "cert renew") && call.Parsed.GetValue<string?>("name") != application)
             return "A renewed certificate keeps its access. Leave out --app, or confine a person with 'coordination cert issue'.";
         return null;
     }
 
-    private static bool IssuesForPerson(Invocation call) => Is(call, "cert issue") && (Has(call, "--read-only") || Has(call, "--full"));
+    private static bool IssuesForPerson(Invocation call) =>
+        Is(call, "cert issue") && (Has(call, "--read-only") || Has(call, "--config") || Has(call, "--full"));
 
     private static string NameOf(Invocation call) => CliCommand.FullName(call.Parsed.CommandResult.Command);
 

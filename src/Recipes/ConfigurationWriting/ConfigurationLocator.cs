@@ -99,7 +99,7 @@ internal static class ConfigurationLocator
         // Each ancestor costs a request, so search no more of them than a key can have segments.
         foreach (ZnodePath parent in RolloutPaths.AllOf(area, path).TakeLast(ConfigurationKeys.MaxDepth).Select(static own => own.Parent))
         {
-            foreach (string name in await NamesAsync(client, parent, cancellationToken))
+            foreach (string name in await DirectoriesAsync(client, parent, path, cancellationToken))
             {
                 string root = Uri.UnescapeDataString(name);
                 if (ZnodePath.Violation(root) is null && !RolloutPaths.IsReserved(root))
@@ -108,6 +108,30 @@ internal static class ConfigurationLocator
         }
 
         return entries;
+    }
+
+    /// <summary>Lists an area. A client that is confined to one root may not, so it tries the roots at and above the path.</summary>
+    private static async Task<IReadOnlyList<string>> DirectoriesAsync(
+        ICoordinationClient client, ZnodePath area, ZnodePath path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await client.GetChildrenAsync(area, cancellationToken)).Names;
+        }
+        catch (ZnodeNotFoundException)
+        {
+            return [];
+        }
+        catch (AccessDeniedException)
+        {
+            List<string> names = [];
+            for (ZnodePath root = RolloutPaths.Relative(path, area.Parent); !root.IsRoot; root = root.Parent)
+                names.Add(RolloutPaths.Of(area.Name, root).Name);
+
+            string[] tried = [.. names.TakeLast(ConfigurationKeys.MaxDepth)];
+            Znode?[] found = await Task.WhenAll(tried.Select(name => TryGetAsync(client, area / name, cancellationToken)));
+            return [.. tried.Where((_, index) => found[index] is not null)];
+        }
     }
 
     private static async Task<IReadOnlyList<string>> NamesAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)

@@ -11,6 +11,8 @@ internal sealed class SecuredServer(TestTool tool, EmbeddedServer server) : IAsy
     public const string AsOrders = "--context ensemble/apps/orders/context.json";
     public const string AsBilling = "--context ensemble/apps/billing/context.json";
     public const string AsAnn = "--context ensemble/people/ann/context.json";
+    public const string AsSam = "--context ensemble/people/sam/context.json";
+    public const string Sam = "--tls-cert ensemble/people/sam/sam.pem";
     public const string AsApp = "--tls-cert ensemble/app/app.pem";
 
     public TestTool Tool => tool;

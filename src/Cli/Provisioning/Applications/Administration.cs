@@ -15,12 +15,15 @@ internal sealed class Administration : IAsyncDisposable
     private readonly long _session;
     private IReadOnlyList<Acl> _caller = [];
 
-    private Administration(CoordinationClient client, Znode held) => (Client, Acls, _session) = (client, new(client), held.Stat.EphemeralOwner);
+    private Administration(CoordinationClient client, Output output, Znode held) =>
+        (Client, Acls, Output, _session) = (client, new(client), output, held.Stat.EphemeralOwner);
 
     /// <summary>A client without a chroot.</summary>
     public CoordinationClient Client { get; }
 
     public AclEditor Acls { get; }
+
+    public Output Output { get; }
 
     /// <summary>The ACL entries that give the administrator all permissions.</summary>
     public IReadOnlyList<Acl> Own => [.. _caller.Where(entry => !IsOnlyForTransport(Identity.Of(entry)))];
@@ -33,11 +36,11 @@ internal sealed class Administration : IAsyncDisposable
     public static async Task<Administration> BeginAsync(Invocation call, CancellationToken cancellationToken)
     {
         CoordinationClient client = await call.Connection.ConnectWithoutChrootAsync(cancellationToken);
-        if (!(await client.WhoAmIAsync(cancellationToken)).Any(static identity => identity.Scheme == "super"))
+        if (!await IsSuperuserAsync(client, cancellationToken))
             throw new CliException(
                 ExitCodes.AccessDenied, "This command needs the superuser. Pass --context with the context.json of 'coordination init'.");
 
-        var administration = new Administration(client, await LockAsync(call, client, cancellationToken));
+        var administration = new Administration(client, call.Output, await LockAsync(call, client, cancellationToken));
         try
         {
             administration._caller = (await client.GetAclAsync(LockPath, cancellationToken)).Entries;
@@ -50,6 +53,9 @@ internal sealed class Administration : IAsyncDisposable
             throw;
         }
     }
+
+    public static async Task<bool> IsSuperuserAsync(ICoordinationClient client, CancellationToken cancellationToken) =>
+        (await client.WhoAmIAsync(cancellationToken)).Any(static identity => identity.Scheme == "super");
 
     public bool IsOwn(string identity) => _caller.Any(entry => Identity.Of(entry) == identity);
 

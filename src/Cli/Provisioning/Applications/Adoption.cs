@@ -47,7 +47,7 @@ internal sealed class Adoption
     /// <summary>Reads the subtree. Returns null if the root does not exist.</summary>
     public static async Task<Adoption?> PlanAsync(Administration admin, ZnodePath root, IReadOnlyList<Acl> grants, CancellationToken cancellationToken)
     {
-        List<WalkedZnode> tree = await admin.Acls.ReadTreeAsync(root, cancellationToken);
+        List<WalkedZnode> tree = await DelegatedRoots.ReadTreeAsync(admin, root, cancellationToken);
         if (tree.Count == 0)
             return null;
         if (tree[0].IsEphemeral)

@@ -102,7 +102,7 @@ internal sealed class ApplicationPlan
             return;
 
         // For a known application, only --reset-acls plans an adoption.
-        List<WalkedZnode> tree = await _admin.Acls.ReadTreeAsync(Application.Root, cancellationToken);
+        List<WalkedZnode> tree = await DelegatedRoots.ReadTreeAsync(_admin, Application.Root, cancellationToken);
         var acls = new OwnAcls(tree.ExceptBy(_adoption?.Resettable ?? [], static znode => znode.Path));
         _warnings.AddRange(added.Select(identity => acls.DescribeAdded(identity, Application.Identities)).OfType<string>());
         if (acls.DescribeRemoved(RemovedIdentities, Application.Identities) is { } loss)

@@ -65,7 +65,7 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
     public async Task WriteAsync(CancellationToken cancellationToken)
     {
         byte[] data = Encoding.UTF8.GetBytes(JsonText.Format(new { application.Root, application.Identities, application.Services }));
-        IReadOnlyList<Acl> readers = [.. admin.Own, .. admin.Roster.GrantPeople(Permissions.Read, application.Name), .. Grant(Permissions.Read)];
+        IReadOnlyList<Acl> readers = [.. admin.Own, .. admin.Roster.GrantRecord(application.Name), .. Grant(Permissions.Read)];
         if (admin.Roster.FindApplication(application.Name) is null)
         {
             await Administration.CommitAsync(admin.Client.BeginTransaction().Create(Record, data, new() { Acl = readers }), cancellationToken);
@@ -80,6 +80,7 @@ internal sealed class ApplicationZnodes(Administration admin, RegisteredApplicat
         await admin.Acls.ProtectAsync(application.Root, RootAcl, cancellationToken);
         foreach (ZnodePath service in Services)
             await admin.Acls.ProtectAsync(service, ServiceAcl, cancellationToken);
+        await DelegatedRoots.UpdateAsync(admin, cancellationToken);
     }
 
     /// <summary>Deletes the record last, so that an interrupted removal can be repeated.</summary>

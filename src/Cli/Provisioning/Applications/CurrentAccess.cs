@@ -16,6 +16,8 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
     private readonly HashSet<string> _retired = new(roster?.Inactive ?? [], StringComparer.Ordinal);
     private readonly ILookup<ZnodePath, RegisteredApplication> _roots = (roster?.Applications ?? []).ToLookup(static application => application.Root);
 
+    private List<DelegatedRoot> Delegated { get; init; } = [];
+
     /// <summary>Returns null if the ensemble has no registry of applications.</summary>
     public static async Task<CurrentAccess?> ReadAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -25,7 +27,10 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
         {
             Roster roster = await Roster.ReadAsync(client, cancellationToken);
             ZnodeAcl registry = await client.GetAclAsync(ApplicationRegistry.RegistryPath, cancellationToken);
-            return new(call, settings, roster, [.. registry.Entries.Where(static entry => entry.Permissions == Permissions.All && !AclText.IsMasked(entry))]);
+            return new(call, settings, roster, [.. registry.Entries.Where(static entry => entry.Permissions == Permissions.All && !AclText.IsMasked(entry))])
+            {
+                Delegated = await DelegatedRoots.ReadAsync(client, cancellationToken),
+            };
         }
         catch (ZnodeNotFoundException)
         {
@@ -45,7 +50,7 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
     }
 
     /// <summary>Whether an existing znode keeps its value, which says who has access.</summary>
-    public bool KeepsValue(ZnodePath path) => OnServer(path).IsAtOrBelow(ApplicationRegistry.RegistryPath);
+    public bool KeepsValue(ZnodePath path) => OnServer(path).IsAtOrBelow(ApplicationRegistry.RegistryPath) || OnServer(path) == DelegatedRoots.ListPath;
 
     /// <summary>Whether the znode is an application's record that names a removed identity.</summary>
     public bool IsRetiredRecord(ZnodePath path, ReadOnlySpan<byte> value)
@@ -121,14 +126,20 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
     private Acl[] GrantsOn(Roster today, ZnodePath server)
     {
         if (IsChildOf(ApplicationRegistry.RegistryPath, server))
-            return [.. administrators, .. today.GrantPeople(Permissions.Read, server.Name)];
+            return [.. administrators, .. today.GrantRecord(server.Name)];
+        if (Delegated.Find(root => server == root.Reports || (server == root.Path && root.HasCopy)) is { } copy && OwnerOf(server) is { } owner)
+            return [.. administrators, .. today.GrantRoot(owner), .. copy.GrantEditors(today, server)];
         return _roots[server].FirstOrDefault() is { } application ? [.. administrators, .. today.GrantRoot(application)] : [];
     }
 
     private Permissions LimitOf(Roster today, string identity, ZnodePath server)
     {
         if (today.People.FirstOrDefault(each => each.Identity == identity) is { } person)
+        {
+            if (DelegatedRoot.Of(person, today) is { } edited && server.IsAtOrBelow(edited.Path))
+                return SharedZnodes.ReadAndWrite;
             return person.MayUse(OwnerOf(server)?.Name) ? person.Grant(Permissions.All).Permissions : Permissions.None;
+        }
 
         // An identity that was removed from one application may belong to another by now.
         bool hasLeft = OwnerOf(server) is { } owner

@@ -22,6 +22,18 @@ internal sealed class OwnAcls(IEnumerable<WalkedZnode> tree)
         ? $"The application loses access to {znodes}, because no remaining identity has the same permissions there. Add one {Remedy}"
         : null;
 
+    /// <summary>Returns a warning if an identity may not read every key of a configuration root, or null.</summary>
+    public string? DescribeHidden(string identity)
+    {
+        string[] paths =
+        [
+            .. from znode in _znodes
+               where !RolloutPaths.IsReserved(znode.Path) && !GrantedTo([identity], znode.Acl).HasFlag(Permissions.Read)
+               select znode.Path.Value,
+        ];
+        return paths is [] ? null : $"The 'config' commands need the whole root, but {identity} may not read {ZnodeOptions.Some(paths)}. Add it {Remedy}";
+    }
+
     /// <summary>An application does not need its old values and reports. It needs a kept ACL, which the next value of that key gets.</summary>
     private static bool IsRecord(ZnodePath path) => RolloutPaths.IsReserved(path) && !KeptAclPaths.Contains(path);
 

@@ -30,6 +30,8 @@ internal sealed class PersonAccess(Administration admin, Person person)
             consequences.Add($"'{person.Name}' already exists, with {before.DescribeAccess()}. {change}");
         }
 
+        if (DelegatedRoot.Of(person, admin.Roster) is { } root && await new DelegatedHistory(admin, root.Path).PlanAsync(cancellationToken) is { } loss)
+            consequences.Add(loss);
         return consequences;
     }
 
@@ -40,9 +42,24 @@ internal sealed class PersonAccess(Administration admin, Person person)
             await NarrowAsync(before, application, cancellationToken);
         await admin.SaveAsync(admin.Roster with { People = [.. admin.Roster.People.Except(Records), person] }, cancellationToken);
 
+        await GrantDirectlyAsync(application, cancellationToken);
+        await DelegatedRoots.UpdateAsync(admin, cancellationToken);
+    }
+
+    public async Task RemoveAsync(CancellationToken cancellationToken)
+    {
+        await RetireAsync(Records, cancellationToken);
+        await DelegatedRoots.UpdateAsync(admin, cancellationToken);
+    }
+
+    private async Task GrantDirectlyAsync(RegisteredApplication? application, CancellationToken cancellationToken)
+    {
         if (application is not null)
         {
-            await GrantOnAsync([application.Root], Permissions.All);
+            if (DelegatedRoot.Of(person, admin.Roster) is { } root)
+                await PrepareRootAsync(root.Path, cancellationToken);
+            else
+                await GrantOnAsync([application.Root], Permissions.All);
             await GrantOnAsync([ApplicationRegistry.RegistryPath / application.Name], Permissions.Read);
             return;
         }
@@ -63,7 +80,20 @@ internal sealed class PersonAccess(Administration admin, Person person)
         }
     }
 
-    public Task RemoveAsync(CancellationToken cancellationToken) => RetireAsync(Records, cancellationToken);
+    /// <summary>Creates a missing configuration root, because its editor may not. It also warns about keys that the grant does not reach.</summary>
+    private async Task PrepareRootAsync(ZnodePath root, CancellationToken cancellationToken)
+    {
+        List<WalkedZnode> tree = await DelegatedRoots.ReadTreeAsync(admin, root, cancellationToken);
+        if (tree is [])
+        {
+            await admin.Client.CreateAsync(root, default, new() { CreateParents = true, PersistentParents = true }, cancellationToken);
+            admin.Output.Note($"Created {root}, which did not exist.");
+        }
+        else if (new OwnAcls(tree).DescribeHidden(person.Identity) is { } warning)
+        {
+            admin.Output.Warning(warning);
+        }
+    }
 
     /// <summary>Finds the present and past roots. Their ACLs name an administrator, unlike those that other programs have in an adopted <c>/apps</c>.</summary>
     private async Task<IEnumerable<ZnodePath>> FindRootsInAppsAsync(CancellationToken cancellationToken)
@@ -84,7 +114,10 @@ internal sealed class PersonAccess(Administration admin, Person person)
             return;
         }
 
-        if (application is not null && before.Application != application.Name)
+        // An editor's entries are part of no other role.
+        if (before.ConfigRoot != person.ConfigRoot || (before.ConfigRoot is not null && before.Application != person.Application))
+            await admin.Acls.RestrictAsync(ZnodePath.Root, [person.Identity], Permissions.None, cancellationToken);
+        else if (application is not null && before.Application != application.Name)
             await admin.Acls.RestrictAsync(ZnodePath.Root, [person.Identity], Permissions.None, spared: application.Root, cancellationToken);
         if (before.IsFull && !person.IsFull)
             await admin.Acls.RestrictAsync(ZnodePath.Root, [person.Identity], Permissions.Read, cancellationToken);

@@ -28,7 +28,8 @@ internal sealed record Roster(IReadOnlyList<RegisteredApplication> Applications,
         await client.SyncAsync(ApplicationRegistry.RegistryPath, cancellationToken);
         RosterRecord? record = (await client.TryGetAsync(ApplicationRegistry.RegistryPath, cancellationToken))?.Read(RosterJson.Default.RosterRecord);
         IReadOnlyList<Person> confined = await ReadConfinedAsync(client, cancellationToken);
-        return new(await ApplicationRegistry.ListAsync(client, cancellationToken), [.. record?.People ?? [], .. confined], record?.Retired ?? []);
+        Person[] people = [.. record?.People ?? [], .. confined.Select(Person.FromStored)];
+        return new(await ApplicationRegistry.ListAsync(client, cancellationToken), people, record?.Retired ?? []);
     }
 
     /// <summary>Returns the identity that the tool issues certificates for, or null if the application has only identities of its own.</summary>
@@ -39,7 +40,8 @@ internal sealed record Roster(IReadOnlyList<RegisteredApplication> Applications,
         new RosterRecord([.. People.Except(Confined)], Retire(Confined.Select(static person => person.Identity)).Retired),
         RosterJson.Default.RosterRecord);
 
-    public ReadOnlyMemory<byte> ToConfinedData() => ZnodeData.Json(new RosterRecord(Confined, Retired: null), RosterJson.Default.RosterRecord);
+    public ReadOnlyMemory<byte> ToConfinedData() =>
+        ZnodeData.Json(new RosterRecord([.. Confined.Select(static person => person.ToStored())], Retired: null), RosterJson.Default.RosterRecord);
 
     public Roster Retire(IEnumerable<string> identities) => this with { Retired = [.. Retired.Union(identities, StringComparer.Ordinal)] };
 
@@ -86,6 +88,10 @@ internal sealed record Roster(IReadOnlyList<RegisteredApplication> Applications,
     /// <summary>Returns an ACL entry for each person who may use the application, or all applications if it is null.</summary>
     public IEnumerable<Acl> GrantPeople(Permissions ifFull, string? application = null) =>
         People.Where(person => person.MayUse(application)).Select(person => person.Grant(ifFull));
+
+    /// <summary>Returns the people's entries in the ACL of an application's record, which <c>--app</c> reads.</summary>
+    public IEnumerable<Acl> GrantRecord(string application) =>
+        People.Where(person => (person.Application ?? application) == application).Select(static person => person.Grant(Permissions.Read));
 
     /// <summary>Returns the entries of an application and its people in the ACL of its root.</summary>
     public IEnumerable<Acl> GrantRoot(RegisteredApplication application) => application.Identities

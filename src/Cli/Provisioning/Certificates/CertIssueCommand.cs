@@ -2,14 +2,20 @@ using System.CommandLine;
 using Coordination.Cli.Applications;
 using Coordination.Cli.Authorities;
 using Coordination.Cli.Servers;
+using Coordination.Protocol;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Certificates;
 
 internal sealed class CertIssueCommand : CliCommand
 {
+    private static readonly string DefaultRoot = new CoordinationConfigurationSource().Root;
+
     private readonly Argument<string> _name = new("name") { Description = "The name of a person or a backup job, or member-N for a member." };
     private readonly Option<bool> _readOnly = ZnodeOptions.Flag("--read-only", "The person may read all applications, or the one in --app, including secrets.");
     private readonly Option<bool> _full = ZnodeOptions.Flag("--full", "The person may also change that data.");
+    private readonly Option<bool> _config = ZnodeOptions.Flag("--config", "The person may only read and change one configuration root of --app.");
+    private readonly Option<string> _root = new("--root") { Description = $"The root for --config. The default is {DefaultRoot}.", HelpName = "path" };
     private readonly Option<string> _identity =
         new("--identity") { Description = "Use the person's certificate from your own authority, instead of issuing one.", HelpName = "subject|file" };
 
@@ -23,9 +29,10 @@ internal sealed class CertIssueCommand : CliCommand
         : base(
             "issue", "Issue a certificate for a person, a backup job or a member.",
             "coordination cert issue ann --read-only", "coordination cert issue bob --full --app billing",
-            "coordination cert issue nightly --backup", "coordination cert issue member-3 --host zk3.example")
+            "coordination cert issue sam --config --app orders", "coordination cert issue nightly --backup",
+            "coordination cert issue member-3 --host zk3.example")
     {
-        AddAll([_name, _readOnly, _full, _identity, _backup, _hosts, _keepAccess, _skipUnreachable, .. _folder.All]);
+        AddAll([_name, _readOnly, _full, _config, _root, _identity, _backup, _hosts, _keepAccess, _skipUnreachable, .. _folder.All]);
         AddYesOption();
     }
 
@@ -34,14 +41,17 @@ internal sealed class CertIssueCommand : CliCommand
         + "new member from 'coordination members prepare'.";
 
     /// <summary>The options that each select a kind of certificate.</summary>
-    private Option[] Kinds => [_readOnly, _full, _backup, _hosts];
+    private Option[] Kinds => [_readOnly, _full, _config, _backup, _hosts];
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
         ZnodeOptions.RejectCombination(call, Kinds);
+        if (call.Get(_root) is not null && !call.Get(_config))
+            throw CliException.Usage("--root applies only with --config. The other roles cover whole applications.");
+
         string name = call.Get(_name);
         EnsembleFolder folder = await _folder.OpenAsync(call, cancellationToken);
-        if (call.Get(_readOnly) || call.Get(_full))
+        if (call.Get(_readOnly) || call.Get(_full) || call.Get(_config))
         {
             await IssueForPersonAsync(call, folder, name, cancellationToken);
             return ExitCodes.Success;
@@ -55,8 +65,8 @@ internal sealed class CertIssueCommand : CliCommand
         if (hosts.Length == 0 || !HolderName.IsMember(name))
         {
             throw CliException.Usage(
-                "For a person, pass --read-only or --full. For a member, pass a name such as member-4, and --host. For a new application, "
-                + "run 'coordination app add'. To replace a certificate, run 'coordination cert renew'.");
+                "For a person, pass --config, --read-only or --full. For a member, pass a name such as member-4, and --host. For a new "
+                + "application, run 'coordination app add'. To replace a certificate, run 'coordination cert renew'.");
         }
 
         if (folder.SecretsCommand is not null)
@@ -91,7 +101,7 @@ internal sealed class CertIssueCommand : CliCommand
     private void RefusePersonOptions(Invocation call)
     {
         if (call.Get(_identity) is not null)
-            throw CliException.Usage("--identity applies only to a person, with --read-only or --full.");
+            throw CliException.Usage("--identity applies only to a person, with --config, --read-only or --full.");
     }
 
     private async Task IssueForPersonAsync(Invocation call, EnsembleFolder folder, string name, CancellationToken cancellationToken)
@@ -104,8 +114,9 @@ internal sealed class CertIssueCommand : CliCommand
         string identity = ParseIdentity(call) ?? known?.Identity ?? admin.Roster.NewIdentity(name);
 
         // A change of role without --app must not open the other applications.
-        var person = new Person(name, identity, call.Get(_full), call.Connection.Application ?? known?.Application)
+        var person = new Person(name, identity, !call.Get(_readOnly), call.Connection.Application ?? known?.Application)
         {
+            ConfigRoot = call.Get(_config) ? ChooseRoot(call, known) : null,
             IsExternal = call.Get(_identity) is not null || known is { IsExternal: true },
         };
         var access = new PersonAccess(admin, person);
@@ -129,6 +140,19 @@ internal sealed class CertIssueCommand : CliCommand
             authority is null ? null : await CertificateIssuer.EnsureAsync(admin, authority, identity, files.Certificate, cancellationToken);
         Report(call, identity, certificate, files.Certificate, files.Context,
             $"It gives {person.DescribeAccess()}. Hand over its folder, to use with --context context.json.");
+        if (person.ConfigRoot is { } root && root != DefaultRoot && !call.Json)
+            call.Output.Line($"The person passes --root {root} to the 'config' commands, and --config-path {root} to 'ui'.");
+    }
+
+    private string ChooseRoot(Invocation call, Person? known)
+    {
+        if ((call.Connection.Application ?? known?.Application) is null)
+            throw CliException.Usage("--config needs --app with the application whose configuration the person may change.");
+
+        ZnodePath root = call.ResolvePath(call.Get(_root) ?? known?.ConfigRoot ?? DefaultRoot);
+        return root.IsRoot || RolloutPaths.IsReserved(root)
+            ? throw CliException.Usage($"{root} holds more than the keys of one configuration. Pass a root such as {DefaultRoot}, or use --full.")
+            : root.Value;
     }
 
     private string? ParseIdentity(Invocation call)

@@ -26,12 +26,12 @@ internal sealed class CertListCommand : CliCommand
             .. from series in all.GroupBy(static certificate => certificate.Identity, StringComparer.Ordinal)
                 .OrderBy(static g => g.Key, StringComparer.Ordinal)
                let holder = holders.Of(series.Key)
-               let application = roster.People.FirstOrDefault(person => person.Identity == series.Key)?.Application
+               let known = roster.People.FirstOrDefault(person => person.Identity == series.Key)
                let newest = series.LastOrDefault(static certificate => certificate.IsValid)
                from certificate in series
                select new Row(
                    holder.Name, holder.Role, holder.Identity, StateOf(certificate, newest), Formats.Time(certificate.Expires), certificate.Key,
-                   application),
+                   known?.Application, known?.ConfigRoot),
         ];
         if (call.Json)
             call.Output.Json(rows);
@@ -53,8 +53,9 @@ internal sealed class CertListCommand : CliCommand
     private static string?[] ToCells(Row row)
     {
         string role = row.Role == HolderRole.ReadOnly ? "read-only" : row.Role.ToString().ToLowerInvariant();
-        return [row.Name, row.Application is null ? role : $"{role} ({row.Application})", row.State, row.Expires.Split('T')[0], row.Key[..ShownKeyLength]];
+        string? scope = row.Root is null ? row.Application : $"{row.Application}:{row.Root}";
+        return [row.Name, scope is null ? role : $"{role} ({scope})", row.State, row.Expires.Split('T')[0], row.Key[..ShownKeyLength]];
     }
 
-    private sealed record Row(string Name, HolderRole Role, string Identity, string State, string Expires, string Key, string? Application);
+    private sealed record Row(string Name, HolderRole Role, string Identity, string State, string Expires, string Key, string? Application, string? Root);
 }

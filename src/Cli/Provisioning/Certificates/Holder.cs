@@ -11,6 +11,7 @@ internal enum HolderRole
     Full,
     Other,
     Backup,
+    Config,
 }
 
 /// <summary>The holder of a series of certificates with one subject.</summary>
@@ -35,7 +36,8 @@ internal sealed class Holders(EnsembleFolder folder, Roster roster)
            select new Holder(application.Name, HolderRole.Application, identity, folder.ApplicationFile(application.Name)),
         .. from person in roster.People
            let file = person.IsIssued ? folder.PersonFile(person.Name) : null
-           select new Holder(person.Name, person.IsFull ? HolderRole.Full : HolderRole.ReadOnly, person.Identity, file),
+           let role = person.ConfigRoot is not null ? HolderRole.Config : person.IsFull ? HolderRole.Full : HolderRole.ReadOnly
+           select new Holder(person.Name, role, person.Identity, file),
         .. folder.BackupNames.Select(name => BackupAccess.HolderOf(folder, name)),
     ];
 

@@ -58,18 +58,31 @@ public sealed class PeopleTests
         await using SecuredServer server = await StartAsync();
         await server.SucceedAsync("app add billing", "cert issue ann --full --app billing");
 
-        foreach (string line in (string[])["app add orders", "cert issue cem --full", "app add billing"])
-        {
-            await ProcessRunner.CheckAsync(
-                ReleasedBuild.Tool, [.. line.Split(' '), "--context", "ensemble/context.json"],
-                new() { WorkingDirectory = server.Tool.Directory.Path }, Cancellation);
-        }
+        await RunReleasedAsync(server, "app add orders", "cert issue cem --full", "app add billing");
 
         await server.DenyAsync($"ls /apps/orders {Ann}");
         await server.SucceedAsync("app add shop", $"create /a {AsAnn}");
 
         await server.DenyAsync($"ls /apps/shop {Ann}", $"ls / {Ann}");
         Assert.DoesNotContain("ann", (await server.SucceedAsync("cert revoke ann --yes", "acl /apps/billing")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_latest_release_gives_an_editor_no_more_access_and_its_grants_reach_the_root_with_the_next_command()
+    {
+        await using SecuredServer server = await StartAsync();
+        await server.SucceedAsync("app add orders", "cert issue sam --config --app orders");
+
+        // Adding a confined person rewrites the list that has the editor.
+        await RunReleasedAsync(server, "cert issue ann --full --app orders", "app add orders", "app add shop", "cert renew sam", "cert list");
+
+        await server.DenyAsync($"ls / {AsSam}", $"ls /apps/shop {Sam}");
+        await server.SucceedAsync("app add orders", $"config set Key 1 {AsSam}", $"config set Key 2 {AsAnn}", $"ls /:config-status/%2Fconfig {AsAnn}");
+        await server.DenyAsync($"ls / {AsSam}");
+
+        await RunReleasedAsync(server, "cert revoke sam --yes");
+        Assert.False(await server.AcceptsAsync("ensemble/people/sam/sam.pem"));
+        Assert.Equal(["world:anyone:cdrwa"], (await server.SucceedAsync("app add orders", "acl /config --app orders")).Lines);
     }
 
     [Fact]
@@ -112,5 +125,15 @@ public sealed class PeopleTests
         await server.ExpectAsync("cert renew shop", ExitCodes.Success, "COORDINATION_APP does not limit");
         server.Tool.Variables["COORDINATION_TLS"] = "false";
         await server.ExpectAsync("ls / --tls-ca ensemble/ca.pem", ExitCodes.Usage, "would not be encrypted");
+    }
+
+    private static async Task RunReleasedAsync(SecuredServer server, params string[] lines)
+    {
+        foreach (string line in lines)
+        {
+            await ProcessRunner.CheckAsync(
+                ReleasedBuild.Tool, [.. line.Split(' '), "--context", "ensemble/context.json"],
+                new() { WorkingDirectory = server.Tool.Directory.Path }, Cancellation);
+        }
     }
 }

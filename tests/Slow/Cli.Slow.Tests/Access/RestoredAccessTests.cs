@@ -37,6 +37,23 @@ public sealed class RestoredAccessTests : IDisposable
         await server.ExpectAsync("ls / --app old", ExitCodes.NotFound);
     }
 
+    [Theory]
+    [InlineData("/apps/orders")]
+    [InlineData("/apps/orders/config")]
+    public async Task A_restored_configuration_root_has_todays_editors_and_people(string deleted)
+    {
+        await using SecuredServer server = await StartAsync(dataDirectory: _data.Path);
+        await server.SucceedAsync("app add orders", "cert issue sam --full --app orders", "cert issue ann --config --app orders", "config set Key 1 --app orders");
+        string restore = $"{await MarkAsync(server)} {deleted}";
+        await server.SucceedAsync("cert issue ann --read-only --yes", "cert issue sam --config --yes", "cert issue bob --full", $"rm -r {deleted} --yes");
+
+        await server.SucceedAsync(restore);
+
+        await server.SucceedAsync($"config set Key 2 {AsSam}", $"ls /:config-status/%2Fconfig {AsSam}", $"config set Key 3 --app orders {AsBob}");
+        await server.DenyAsync($"ls / {AsSam}", $"config set Key 4 {AsAnn}", $"create /:config-status/%2Fconfig/a {AsSam}");
+        await server.SucceedAsync("cert issue cem --read-only", "get /apps/orders/config/Key --tls-cert ensemble/people/cem/cem.pem");
+    }
+
     [Fact]
     public async Task A_secret_is_not_restored_into_an_opened_znode_unless_its_ACL_is_restored_too()
     {
