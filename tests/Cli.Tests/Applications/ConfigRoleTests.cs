@@ -36,7 +36,7 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         CommandResult set = await _server.ExpectAsync($"config set Shop:Limit 3 {Wait} {AsSam}", ExitCodes.Success, "1 applied");
         Assert.DoesNotContain("warning", set.Expect(ExitCodes.Success, "revision 3").Error, StringComparison.Ordinal);
         await _server.ExpectAsync($"config set Shop:Limit 101 {Wait} {AsSam}", ExitCodes.CheckFailed, "The change was undone.");
-        await _server.SucceedAsync($"config import shop.json {AsSam}", $"config rm Shop:Name {AsSam}", $"config rollback 1 --yes {Wait} {AsSam}");
+        await _server.SucceedAsync($"config import shop.json {AsSam}", $"config rm Shop:Name {AsSam}", $"config rollback 1 {Wait} {AsSam}");
         Assert.Equal(1, instance.Limit);
         Assert.Contains("CN=sam", (await _server.SucceedAsync($"config history {AsOrders}")).Output, StringComparison.Ordinal);
         await _server.SucceedAsync($"config history {AsSam}", $"config get Shop:Limit --instances {AsSam}", $"config set Shop:Limit 5 {Wait} {AsOrders}");
@@ -103,12 +103,14 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         string worker = "--app orders --tls-cert worker.pem";
         await _server.SucceedAsync($"config set Key 1 --layout {layout} --app orders", "config set Key 2 --app orders", IssueSam, $"config set Key 3 {AsSam}");
 
-        await _server.SucceedAsync("cert issue ann --read-only", $"config diff --revision 3 --app orders {AsAnn}", $"ls {Reports} --app orders {AsAnn}");
+        await _server.SucceedAsync("cert issue ann --read-only", $"ls {Reports} --app orders {AsAnn}");
+        await _server.ExpectAsync($"config diff 1 --app orders {AsAnn}", ExitCodes.CheckFailed);
         await _server.DenyAsync($"config set Key 4 --app orders {AsAnn}");
         Assert.DoesNotContain("warning", (await _server.SucceedAsync("app add orders --identity worker.pem")).Error, StringComparison.Ordinal);
 
-        await _server.SucceedAsync($"create {Reports}/a {worker}", $"config rollback 1 --yes {worker}", $"config rollback 2 --yes {AsSam}");
+        await _server.SucceedAsync($"create {Reports}/a {worker}", $"config rollback 1 {worker}", $"config rollback 2 {AsSam}");
         Assert.Equal("2", (await _server.SucceedAsync($"config get Key {AsOrders}")).Output);
+        await _server.SucceedAsync("cert revoke sam --yes", "cert issue sam --full --app orders", $"config rollback 1 {AsSam}");
     }
 
     [Fact]
@@ -148,7 +150,7 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         Assert.Contains("config (orders:/config)", (await _server.SucceedAsync("cert list")).Output, StringComparison.Ordinal);
         JsonElement row = (await _server.SucceedAsync("cert list --json")).Json.EnumerateArray().Last(static row => row.GetProperty("name").ValueEquals("sam"));
         Assert.Equal("config orders /config", $"{row.GetProperty("role")} {row.GetProperty("application")} {row.GetProperty("root")}");
-        await _server.SucceedAsync("cert revoke sam --yes", $"config rollback 1 --yes {AsOrders}");
+        await _server.SucceedAsync("cert revoke sam --yes", $"config rollback 1 {AsOrders}");
         Assert.False(await _server.AcceptsAsync("ensemble/people/sam/sam.pem"));
         foreach (string path in (string[])["/config", Reports])
             Assert.Equal(["world:anyone:cdrwa"], (await _server.SucceedAsync($"acl {path} --app orders")).Lines);
@@ -182,21 +184,25 @@ public sealed class ConfigRoleTests : IAsyncLifetime
             await _server.ExpectAsync($"{IssueSam} {options}", ExitCodes.Usage);
 
         await _server.SucceedAsync("config set Password a --app orders", "acl set /config/Password x509:CN=orders:r --app orders");
+        await _server.ExpectAsync($"{IssueSam} --root /config/Limits", ExitCodes.Usage, "is a section");
         await _server.ExpectAsync(IssueSam, ExitCodes.Success, "may not read /apps/orders/config/Password");
     }
 
     [Fact]
     public async Task A_history_that_is_too_large_to_move_loses_its_oldest_revisions_only_after_a_confirmation()
     {
-        foreach (char letter in "abcde")
+        // Old values are compressed, so only random ones take up space.
+        byte[] value = new byte[300_000];
+        for (int seed = 1; seed <= 5; seed++)
         {
-            await File.WriteAllTextAsync(_server.PathOf("value"), new string(letter, 300_000));
+            new Random(seed).NextBytes(value);
+            await File.WriteAllTextAsync(_server.PathOf("value"), Convert.ToBase64String(value));
             await _server.SucceedAsync("config set Key --file value --app orders");
         }
 
         await _server.ExpectAsync(IssueSam, ExitCodes.Declined, "too large to move");
 
-        await _server.SucceedAsync($"{IssueSam} --yes", $"config rollback 3 --yes {AsSam}");
+        await _server.SucceedAsync($"{IssueSam} --yes", $"config rollback 3 {AsSam}");
     }
 
     private Task WaitForReportAsync() => Eventually.HoldsAsync(

@@ -30,7 +30,7 @@ internal sealed class PersonAccess(Administration admin, Person person)
             consequences.Add($"'{person.Name}' already exists, with {before.DescribeAccess()}. {change}");
         }
 
-        if (DelegatedRoot.Of(person, admin.Roster) is { } root && await new DelegatedHistory(admin, root.Path).PlanAsync(cancellationToken) is { } loss)
+        if (DelegatedRoot.Of(person, admin.Roster) is { } root && await PlanRootAsync(root.Path, cancellationToken) is { } loss)
             consequences.Add(loss);
         return consequences;
     }
@@ -79,6 +79,12 @@ internal sealed class PersonAccess(Administration admin, Person person)
                 await admin.Acls.GrantAsync(path, [person.Grant(ifFull)], cancellationToken);
         }
     }
+
+    /// <summary>Refuses a section, whose editor could neither record a change in its root's history nor see a rejection.</summary>
+    private async Task<string?> PlanRootAsync(ZnodePath root, CancellationToken cancellationToken) =>
+        await ConfigurationLocator.FindSourceAsync(admin.Client, root, cancellationToken) is { Root: var outer } && outer != root.Value
+            ? throw CliException.Usage($"{root} is a section of the configuration {outer}. Pass the root that the application loads.")
+            : await new DelegatedHistory(admin, root).PlanAsync(cancellationToken);
 
     /// <summary>Creates a missing configuration root, because its editor may not. It also warns about keys that the grant does not reach.</summary>
     private async Task PrepareRootAsync(ZnodePath root, CancellationToken cancellationToken)
