@@ -110,7 +110,7 @@ internal static class ConfigurationLocator
         return entries;
     }
 
-    /// <summary>Lists an area. A client that is confined to one root may not, so it tries the roots at and above the path.</summary>
+    /// <summary>Lists an area. A client that is confined to one root may not, so it tries the default root, and those at and above the path.</summary>
     private static async Task<IReadOnlyList<string>> DirectoriesAsync(
         ICoordinationClient client, ZnodePath area, ZnodePath path, CancellationToken cancellationToken)
     {
@@ -124,11 +124,11 @@ internal static class ConfigurationLocator
         }
         catch (AccessDeniedException)
         {
-            List<string> names = [];
+            List<ZnodePath> roots = [];
             for (ZnodePath root = RolloutPaths.Relative(path, area.Parent); !root.IsRoot; root = root.Parent)
-                names.Add(RolloutPaths.Of(area.Name, root).Name);
-
-            string[] tried = [.. names.TakeLast(ConfigurationKeys.MaxDepth)];
+                roots.Add(root);
+            roots.Add(new CoordinationConfigurationSource().Root);
+            string[] tried = [.. roots.TakeLast(ConfigurationKeys.MaxDepth).Distinct().Select(root => RolloutPaths.Of(area.Name, root).Name)];
             Znode?[] found = await Task.WhenAll(tried.Select(name => TryGetAsync(client, area / name, cancellationToken)));
             return [.. tried.Where((_, index) => found[index] is not null)];
         }

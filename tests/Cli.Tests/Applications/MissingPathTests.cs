@@ -14,7 +14,7 @@ public sealed class MissingPathTests(MissingPathTests.Fixture fixture) : IClassF
     [
         "set", "create", "rm", "acl set", "import", "quota set", "quota rm", "config set", "config rm", "config import", "config revert",
         "config rollback", "break-lock", "handover", "jobs trigger", "jobs pause", "jobs resume", "jobs cancel", "jobs rerun", "app add",
-        "restore", "ui",
+        "cert issue", "restore", "ui",
     ];
 
     public static TheoryData<string> Readers => [.. CommandsWithPath().Keys.Except(Writers)];

@@ -54,6 +54,7 @@ public sealed class SecuredUiTests : IAsyncLifetime
         await AssertForbiddenAsync("/secrets/Other", "/queues/mails/queue-0000000001");
         JsonNode overview = await ReadAsync("overview", static data => data["areas"]!.AsArray().Skip(1).All(static area => (bool)area!["isChecked"]!));
         Assert.All(overview["areas"]!.AsArray().Skip(1), static area => Assert.NotNull(area!["note"]));
+        Assert.Equal("1 instance reporting", (string?)overview["areas"]!.AsArray()[^1]!["summary"]);
     }
 
     [Fact]
