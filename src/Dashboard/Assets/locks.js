@@ -65,7 +65,10 @@ const grouped = partitioners => h('div', { class: 'card', key: 'partitioners' },
 /** The leaders that this page has asked to resign. A leader removes the request from its znode as soon as it has read it. */
 const resigning = new Set();
 
-const asked = (contender, words) => (contender.isAsked || resigning.has(contender.path)) && [' ', badge(words.asked, 'warn')];
+const asked = (contender, words) => [
+    contender.isOverdue && [' ', badge('past its maximum hold time', 'warn')],
+    (contender.isAsked || resigning.has(contender.path)) && [' ', badge(words.asked, 'warn')],
+];
 
 const details = contender => [
     contender.work && h('div', { key: 'work' }, h('code', null, text(contender.work))),

@@ -106,6 +106,7 @@ internal sealed class RecipeViews(RecipeScans scans)
         ["isShared"] = contender.Mode == LockMode.Shared,
         ["canAsk"] = HolderActions.CanRequestRelease(queue, contender),
         ["canBreak"] = HolderActions.CanBreak(contender),
+        ["isOverdue"] = contender.ExceededHoldTime is not null,
         ["isAsked"] = contender.IsReleaseRequested,
         ["session"] = contender.SessionId == 0 ? null : ViewJson.Hex(contender.SessionId),
         ["since"] = contender.Since.ToUnixTimeMilliseconds(),

@@ -20,7 +20,7 @@ internal static class UndoneRevisions
         foreach (ConfigurationRevision undo in revisions.Reverse())
         {
             // A return to undone values does not make the revisions in between suspect.
-            if (FirstUndoneBy(undo, revisions) is not { } first || (undo.Message != AfterRejection && undone.ContainsKey(first - 1)))
+            if (FirstUndoneBy(undo, revisions) is not { } first || (NumberAfter(RollBack, undo.Message) is not null && undone.ContainsKey(first - 1)))
                 continue;
 
             foreach (ConfigurationRevision revision in revisions.Where(revision => revision.Number >= first && revision.Number < undo.Number))

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Protocol;
 
@@ -15,6 +16,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     private IDisposable? _watch;
     private bool _stopped;
     private int _restoredVersion;
+    private TimeSpan? _exceededLimit;
 
     /// <summary>Canceled when a client requests the release. The first read starts the watch.</summary>
     public CancellationToken Token
@@ -77,6 +79,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         if (view.Current is not { } znode)
             return;
 
+        _exceededLimit ??= OverdueMark.LimitIn(Encoding.UTF8.GetString(znode.Data.Span));
         if (znode.Data.Span.StartsWith(ReleaseSignal.Bytes.Span))
         {
             context.Logger.ReleaseRequested(contender.Path);
@@ -99,7 +102,10 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         try
         {
-            await context.Client.TrySetAsync(contender.Path, contender.Data, version);
+            ReadOnlyMemory<byte> data = _exceededLimit is { } limit
+                ? Encoding.UTF8.GetBytes(OverdueMark.AddTo(Encoding.UTF8.GetString(contender.Data.Span), limit))
+                : contender.Data;
+            await context.Client.TrySetAsync(contender.Path, data, version);
         }
         catch (Exception)
         {

@@ -31,6 +31,7 @@ public sealed class HistoryTests
     [InlineData("2 by 3 rejected, 1 by 3 rejected", "A:", "B:", "A:Undo a change that an instance rejected")]
     [InlineData("2 by 3", "A:", "A:", "A:Undo revision 2")]
     [InlineData("2 by 3, 1 by 3", "A:", "B:", "A:Revert revision 1")]
+    [InlineData("3 by 4, 2 by 3, 1 by 3", "A:", "B:", "A:Revert revision 1", "B:Revert revision 2")]
     [InlineData("2 by 3", "A:", "A:", "A:Roll back to revision 1")]
     [InlineData("1 by 2 rejected", "A:", "A:Undo a change that an instance rejected", "A:Roll back to revision 1")]
     [InlineData("", "A:", "A:Revert revision one", "A:Roll back to revision 9223372036854775807")]

@@ -47,6 +47,7 @@ public sealed class OverviewTests
 
         overview = await site.ViewAsync("overview", static data => Areas(data).SelectMany(Problems).Any());
         Assert.Contains("queue handler Converter on web-1 (limit 2m", Assert.Single(Areas(overview).SelectMany(Problems)).ToJsonString(), StringComparison.Ordinal);
+        await site.ViewAsync("locks", static data => data.ToJsonString().Contains("\"isOverdue\":true", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -84,7 +84,7 @@ public sealed class LockHolderTests : IClassFixture<ServerFixture>, IAsyncDispos
         _clock.Advance(2 * Limit);
         await first.DisposeAsync();
 
-        await using (await waiting)
+        await using (IDistributedLockHandle handle = await waiting)
         {
             LockContender holder = (await mutex.InspectAsync()).Holder!;
             Assert.Null(holder.ExceededHoldTime);
@@ -94,6 +94,13 @@ public sealed class LockHolderTests : IClassFixture<ServerFixture>, IAsyncDispos
             await UntilOverdueAsync(1);
             LockContender overdue = (await mutex.InspectAsync()).Holder!;
             Assert.Equal((holder.Identity, holder.Application, Limit), (overdue.Identity, overdue.Application, overdue.ExceededHoldTime));
+
+            CancellationToken asked = handle.ReleaseRequestedToken;
+            await mutex.RequestReleaseAsync();
+            await Eventually.HoldsAsync(
+                async () => asked.IsCancellationRequested && (await mutex.InspectAsync()).Holder is { IsReleaseRequested: false },
+                static () => "the request is not read.");
+            Assert.Equal(Limit, (await mutex.InspectAsync()).Holder!.ExceededHoldTime);
         }
 
         await using IDistributedLockHandle next = await mutex.AcquireAsync(Hang.Limit);

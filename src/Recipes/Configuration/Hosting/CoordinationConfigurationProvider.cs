@@ -81,13 +81,6 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
 
     public override string ToString() => $"{nameof(CoordinationConfigurationProvider)} for {Settings.Root}";
 
-    /// <summary>Lets the listeners read a list again, because they may have read it before the copy of its source had changed.</summary>
-    public void OnCopyChanged()
-    {
-        if (State.HasStarted && (Values.HasLists || IsStale))
-            RequestReview(notify: Values.HasLists);
-    }
-
     /// <summary>Starts publishing whether this instance applied the configuration, unless that has already started or is disabled.</summary>
     public void StartReporting(string application)
     {

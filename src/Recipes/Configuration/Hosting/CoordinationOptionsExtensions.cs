@@ -39,6 +39,17 @@ public static class CoordinationOptionsExtensions
             ILogger logger = services.RecipesLog();
             foreach (CoordinationConfigurationProvider provider in HostConfiguration.FindIn(services.GetService<IConfiguration>()))
                 provider.Log.Attach(logger);
+
+            // A plain builder has not shown its providers to each other.
+            if (services.GetService<IConfiguration>() is IConfigurationRoot root)
+            {
+                foreach (StoredProvider provider in root.Providers.OfType<StoredProvider>().Where(static provider => provider.Earlier.Copies is not null))
+                {
+                    provider.Earlier.Use(root);
+                    provider.RequestReview(notify: false);
+                }
+            }
+
             return Task.CompletedTask;
         }
 

@@ -12,21 +12,30 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 {
     private const int MaxNamed = 5;
 
+    private volatile IConfigurationRoot? _configuration = configuration;
+
     /// <summary>Whether the provider is becoming the last one. A configuration lists it only after its first load.</summary>
     public bool IsBeingAdded { get; set; }
 
-    /// <summary>Takes the place of the configuration for a plain builder.</summary>
+    /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
     public SourceCopies? Copies { get; set; }
 
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
     private List<IConfigurationProvider> All =>
-        [.. configuration?.Providers ?? Copies?.Providers ?? [], .. IsBeingAdded ? [provider] : Array.Empty<IConfigurationProvider>()];
+        [.. _configuration?.Providers ?? Copies?.Providers ?? [], .. IsBeingAdded ? [provider] : Array.Empty<IConfigurationProvider>()];
 
     /// <summary>The earlier providers, latest first, or null if they are not known.</summary>
     private IConfigurationProvider[]? Providers => All is var all && all.IndexOf(provider) is >= 0 and var position ? [.. all.Take(position).Reverse()] : null;
 
     public static string Name(IEnumerable<string> keys) => string.Join(", ", keys.Take(MaxNamed + 1).Select(static (key, i) => i < MaxNamed ? $"'{key}'" : "..."));
+
+    /// <summary>Replaces the copies with the real providers of the configuration that contains the provider.</summary>
+    public void Use(IConfigurationRoot root)
+    {
+        (SourceCopies? copies, _configuration, Copies) = (Copies, root, null);
+        copies?.DisposeExcept(root.Providers);
+    }
 
     public IEnumerable<string> Remaining(IEnumerable<string> earlierNames, string? section)
     {
@@ -37,13 +46,13 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         if (names.Length == 0 || Stored.ElementOf(section) is not { } element || Providers is not { } providers)
             return names;
 
-        IEnumerable<string> agreed =
+        ILookup<bool, string> byContradiction = (
             from earlier in providers
             let own = earlier.GetChildKeys([], section).ToArray()
-            where own.Length > 0 && !Stored.IsContradictedBy(earlier, element)
+            let contradicts = own.Length > 0 && Stored.IsContradictedBy(earlier, element)
             from name in own
-            select name;
-        return names.Intersect(agreed, StringComparer.OrdinalIgnoreCase);
+            select (contradicts, name)).ToLookup(static pair => pair.contradicts, static pair => pair.name);
+        return names.Except(byContradiction[true].Except(byContradiction[false], StringComparer.OrdinalIgnoreCase), StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Answers for a key that is not stored, if the source that would supply it must not.</summary>
@@ -59,7 +68,9 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         IConfigurationProvider[] suppliers = Array.FindAll(Providers ?? [], earlier => earlier.TryGet(key, out _));
         IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
         agreeing?.TryGet(key, out value);
-        return agreeing != suppliers.FirstOrDefault();
+
+        // A file and its copy reload one after the other, so the value must come from the one that was compared.
+        return agreeing != suppliers.FirstOrDefault() || (Copies is not null && agreeing is FileConfigurationProvider);
     }
 
     /// <summary>Lists the keys of earlier sources at or under a path that read as null because of this provider.</summary>
@@ -71,12 +82,16 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <returns>Why the values must be rejected, or null.</returns>
     public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
     {
-        if (values.HasLists && Copies?.Complete() is { } unreadable)
-            return unreadable;
+        if (values.HasLists)
+            Copies?.Read(includesLater: false);
 
         using var scope = new SnapshotScope(new() { [provider] = values });
         EarlierSources[] withLists =
             [.. (Copies?.Stored ?? All.OfType<StoredProvider>()).Select(static other => other.Earlier).Where(static other => other.Stored.HasLists)];
+
+        // A later source can supply the keys.
+        foreach (EarlierSources other in withLists.Where(other => other.Copies is not null && other.OverwritingDefaults(changed).Any()))
+            other.Copies?.Read(includesLater: true);
         string[] keys = [.. withLists.SelectMany(other => other.OverwritingDefaults(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
         return keys.Length == 0 ? null : new(OneLine(
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "

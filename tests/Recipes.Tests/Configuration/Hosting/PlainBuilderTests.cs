@@ -1,6 +1,8 @@
 using System.Text;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes.Tests;
@@ -94,13 +96,54 @@ public sealed class PlainBuilderTests : HostFixture
     }
 
     [Fact]
-    public async Task A_list_is_refused_if_an_earlier_source_cannot_be_read_again()
+    public async Task A_source_that_cannot_be_read_again_blocks_no_list_and_keeps_its_keys()
     {
         await WriteAsync("/config", Bob);
 
-        Exception refusal = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(new Vault { MaxReaders = 1 })));
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().Add(new Vault { Name = "bob", MaxReaders = 1 }));
 
-        Assert.Matches("Vault.*sealed.*ConfigurationManager", refusal.Message);
+        Assert.Equal("0:Name=bob 0:Password=x", Show(root));
+    }
+
+    [Fact]
+    public async Task A_later_source_can_supply_the_key_of_a_contradicting_element()
+    {
+        await WriteAsync("/config", Bob);
+
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().Add(new Vault()).Add(Stored("/config"))
+            .AddInMemoryCollection([new("L:0:Password", "own")]).Build();
+
+        Assert.Equal("0:Name=bob 0:Password=own", Show(root));
+    }
+
+    [Fact]
+    public async Task A_file_that_has_reloaded_before_its_copy_shows_no_other_password()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"bob","Password":"own"}]}""");
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback));
+        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"eve","Password":"x"}]}""");
+
+        root.Providers.First().Load();
+
+        Assert.Equal("0:Name=bob 0:Password=own", Show(root));
+    }
+
+    [Fact]
+    public async Task A_started_host_compares_with_the_real_providers()
+    {
+        await WriteAsync("/config", Bob);
+        var vault = new Vault { Name = "bob" };
+        using IHost host = new HostBuilder().ConfigureAppConfiguration(builder => builder.Add(vault).Add(Stored("/config")))
+            .ConfigureServices(static services => services.AddCoordinationLiveOptions()).Build();
+        await host.StartAsync();
+        var root = (ConfigurationRoot)host.Services.GetRequiredService<IConfiguration>();
+        Assert.Equal("0:Name=bob 0:Password=x", Show(root));
+
+        vault.Name = "eve";
+        vault.Providers[0].Load();
+
+        Assert.Equal(("0:Name=bob", null), (Show(root), root["L:0:Password"]));
     }
 
     private static string Show(ConfigurationRoot configuration) => string.Join(' ', configuration.GetSection("L").AsEnumerable(makePathsRelative: true)
