@@ -75,7 +75,7 @@ internal sealed class AclSetCommand : CliCommand
                 progress.Done = changed += existed ? 1 : 0;
         }
 
-        await DelegatedRoots.FollowAsync(call, client, root, cancellationToken);
+        await DelegatedRoots.FollowAsync(call, client, [root, .. paths], cancellationToken);
         foreach (string warning in await ConfigurationWriter.PurgeExposedHistoryAsync(client, root, cancellationToken))
             call.Output.Warning(warning);
         foreach (string warning in await ConfigurationWriter.FindExposedKeysAsync(client, root, cancellationToken))

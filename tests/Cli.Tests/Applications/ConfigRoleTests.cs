@@ -128,6 +128,7 @@ public sealed class ConfigRoleTests : IAsyncLifetime
     [Theory]
     [InlineData(true, "x509:CN=admin:cdrwa,x509:CN=orders:cdrwa")]
     [InlineData(false, "x509:CN=orders:r")]
+    [InlineData(false, "x509:CN=admin:cdrwa,x509:CN=orders:cdrwa,x509:CN=sam:cdrw")]
     public async Task A_root_that_an_operator_has_restricted_admits_its_editor_and_no_later_person(bool isFirst, string acl)
     {
         string[] steps = [$"acl set /secrets {acl} --app orders", $"{IssueSam} --root /secrets"];
@@ -138,6 +139,49 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         await _server.DenyAsync($"config get --root /secrets {AsAnn}");
         await _server.SucceedAsync("cert revoke sam --yes", $"config get --root /secrets {AsOrders}");
         await _server.DenyAsync($"config get --root /secrets {AsAnn}");
+    }
+
+    [Fact]
+    public async Task A_root_under_a_restricted_parent_follows_that_parent()
+    {
+        _server.IssueByHand("CN=guest", "guest.pem");
+        const string Read = "ls /apps/orders/team/runtime --tls-cert guest.pem";
+        await _server.SucceedAsync("create /team --acl x509:CN=orders:cdrwa,x509:CN=guest:r --app orders", $"{IssueSam} --root /team/runtime", Read);
+
+        await _server.SucceedAsync("acl set /team x509:CN=orders:cdrwa --app orders");
+
+        await _server.DenyAsync(Read);
+    }
+
+    [Fact]
+    public async Task The_root_and_its_reports_follow_later_grants_independently()
+    {
+        await _server.SucceedAsync(IssueSam, $"rm {Reports} --app orders", "cert issue ann --read-only --app orders");
+        await _server.SucceedAsync($"config get {AsAnn}", $"ls {Reports} {AsAnn}");
+
+        await _server.SucceedAsync($"acl set {Reports} x509:CN=orders:cdrwa --app orders", $"config get {AsAnn}", $"ls {Reports} {AsSam}");
+
+        await _server.DenyAsync($"ls {Reports} {AsAnn}");
+    }
+
+    [Fact]
+    public async Task The_editor_of_a_restricted_document_can_use_its_earlier_history()
+    {
+        await _server.SucceedAsync("create /config --acl x509:CN=orders:cdrwa --app orders");
+        await _server.SucceedAsync("config set Key 1 --layout json --app orders", "config set Key 2 --app orders");
+
+        await _server.SucceedAsync(IssueSam, $"config rollback 1 {AsSam}");
+    }
+
+    [Fact]
+    public async Task A_root_that_contains_other_roots_or_a_queue_needs_a_confirmation()
+    {
+        await _server.SucceedAsync("config set Key 1 --root /svc/a --app orders", "create -p /queues/mails/queue-0000000000 --app orders");
+
+        await _server.ExpectAsync($"{IssueSam} --root /svc", ExitCodes.Declined, "/apps/orders/svc/a");
+        await _server.ExpectAsync($"{IssueSam} --root /queues", ExitCodes.Declined, "/apps/orders/queues/mails");
+
+        await _server.SucceedAsync($"{IssueSam} --root /svc --yes", "cert revoke sam --yes", "cert issue tom --config --app orders --root /svc/a");
     }
 
     [Fact]
@@ -152,8 +196,8 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         Assert.Equal("config orders /config", $"{row.GetProperty("role")} {row.GetProperty("application")} {row.GetProperty("root")}");
         await _server.SucceedAsync("cert revoke sam --yes", $"config rollback 1 {AsOrders}");
         Assert.False(await _server.AcceptsAsync("ensemble/people/sam/sam.pem"));
-        foreach (string path in (string[])["/config", Reports])
-            Assert.Equal(["world:anyone:cdrwa"], (await _server.SucceedAsync($"acl {path} --app orders")).Lines);
+        Assert.Equal(["world:anyone:cdrwa"], (await _server.SucceedAsync("acl /config --app orders")).Lines);
+        await _server.ExpectAsync($"ls {Reports} --app orders", ExitCodes.NotFound);
     }
 
     [Fact]
@@ -165,7 +209,8 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         await _server.DenyAsync($"ls / {AsSam}", $"get /own {AsSam}", $"ls /apps {Sam}");
 
         await _server.SucceedAsync("cert issue sam --config --root /team/runtime --yes", "cert issue sam --config", $"config set Key 1 --root /team/runtime {AsSam}");
-        await _server.DenyAsync($"config get {AsSam}", $"ls {Reports} {AsSam}", $"ls /team {AsSam}");
+        await _server.DenyAsync($"config get {AsSam}", $"ls /team {AsSam}");
+        await _server.ExpectAsync($"ls {Reports} --app orders", ExitCodes.NotFound);
 
         await _server.SucceedAsync("cert issue sam --read-only --yes", $"config get {AsSam}", $"config get --root /team/runtime {AsSam}");
         await _server.DenyAsync($"config set Key 2 --root /team/runtime {AsSam}");

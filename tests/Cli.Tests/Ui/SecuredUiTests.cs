@@ -38,7 +38,9 @@ public sealed class SecuredUiTests : IAsyncLifetime
         await _server.SucceedAsync("cert issue sam --config --app orders");
         await OpenAsync(AsSam);
 
-        JsonNode page = await ReadAsync("configuration", static data => data["roots"] is JsonArray and [{ } root] && (int)root["applied"]! == 1);
+        JsonNode page = await ReadAsync(
+            "configuration",
+            static data => data["roots"] is JsonArray and [{ } root] && (int)root["applied"]! == 1 && data["keys"]?["items"] is JsonArray and [_, ..]);
         Assert.Equal("1", (string?)page["keys"]!["items"]![0]!["preview"]);
         JsonNode value = (await ReadAsync("value?path=/config/Shop/Limit"))["value"]!;
         JsonNode saved = await WriteAsync("save", new { path = "/config/Shop/Limit", text = "2", version = value["version"], created = value["created"] });

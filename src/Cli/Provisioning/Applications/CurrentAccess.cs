@@ -127,7 +127,7 @@ internal sealed class CurrentAccess(Invocation call, ConnectionContext settings,
     {
         if (IsChildOf(ApplicationRegistry.RegistryPath, server))
             return [.. administrators, .. today.GrantRecord(server.Name)];
-        if (Delegated.Find(root => server == root.Reports || (server == root.Path && root.HasCopy)) is { } copy && OwnerOf(server) is { } owner)
+        if (Delegated.Find(root => root.HasCopyAt(server)) is { } copy && OwnerOf(server) is { } owner)
             return [.. administrators, .. today.GrantRoot(owner), .. copy.GrantEditors(today, server)];
         return _roots[server].FirstOrDefault() is { } application ? [.. administrators, .. today.GrantRoot(application)] : [];
     }

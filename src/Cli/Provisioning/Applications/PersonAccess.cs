@@ -1,6 +1,8 @@
 using Coordination.Cli.Certificates;
 using Coordination.Protocol;
 using Coordination.Recipes;
+using Coordination.Recipes.Doctor;
+using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Applications;
 
@@ -30,8 +32,12 @@ internal sealed class PersonAccess(Administration admin, Person person)
             consequences.Add($"'{person.Name}' already exists, with {before.DescribeAccess()}. {change}");
         }
 
-        if (DelegatedRoot.Of(person, admin.Roster) is { } root && await PlanRootAsync(root.Path, cancellationToken) is { } loss)
-            consequences.Add(loss);
+        if (DelegatedRoot.Of(person, admin.Roster) is { } root)
+        {
+            string?[] ofRoot = [await PlanRootAsync(root.Path, cancellationToken), await DescribeOtherDataAsync(root, cancellationToken)];
+            consequences.AddRange(ofRoot.OfType<string>());
+        }
+
         return consequences;
     }
 
@@ -85,6 +91,27 @@ internal sealed class PersonAccess(Administration admin, Person person)
         await ConfigurationLocator.FindSourceAsync(admin.Client, root, cancellationToken) is { Root: var outer } && outer != root.Value
             ? throw CliException.Usage($"{root} is a section of the configuration {outer}. Pass the root that the application loads.")
             : await new DelegatedHistory(admin, root).PlanAsync(cancellationToken);
+
+    /// <summary>Names the other roots, queue items and ephemeral znodes under a root, which its editor could also read and change.</summary>
+    private async Task<string?> DescribeOtherDataAsync(DelegatedRoot root, CancellationToken cancellationToken)
+    {
+        SortedSet<ZnodePath> others = await RootStatus.FindRootsAsync(admin.Client, [root.Chroot], cancellationToken);
+        List<WalkedZnode> tree = await admin.Acls.ReadTreeAsync(root.Path, cancellationToken);
+        ZnodePath[] withHistories = [root.Chroot, .. from znode in tree where znode.Path.Name == RolloutPaths.History select znode.Path.Parent];
+        others.UnionWith(await RootStatus.FindHistoriesUnderAsync(admin.Client, root.Path, withHistories, cancellationToken));
+        foreach (ZnodePath other in others.ToArray())
+        {
+            // A context of the Spring Cloud layout has its own history.
+            if (!other.IsAtOrBelow(root.Path) || (await ConfigurationLocator.FindSourceAsync(admin.Client, other, cancellationToken))?.Root == root.Path.Value)
+                others.Remove(other);
+        }
+
+        others.Remove(root.Path);
+        others.UnionWith(tree.Where(static znode => znode.Stat.EphemeralOwner != 0 || QueueSearch.IsItem(znode.Path.Name)).Select(static znode => znode.Path.Parent));
+        return others.Count == 0
+            ? null
+            : $"'{person.Name}' can also read and change the other roots or recipes under {root.Path}: {Quantities.Some([.. others.Select(static path => path.Value)])}.";
+    }
 
     /// <summary>Creates a missing configuration root, because its editor may not. It also warns about keys that the grant does not reach.</summary>
     private async Task PrepareRootAsync(ZnodePath root, CancellationToken cancellationToken)

@@ -8,8 +8,9 @@ namespace Coordination.Cli.Applications;
 /// <summary>A configuration root that its editors, the people with the role <c>--config</c>, may change.</summary>
 /// <param name="Chroot">The root of the application.</param>
 /// <param name="Root">The configuration root, as the application names it.</param>
-/// <param name="HasCopy">Whether the root's ACL is a copy of the one that it would inherit, and not the choice of an operator.</param>
-internal sealed record DelegatedRoot(string Chroot, string Root, bool HasCopy = false)
+/// <param name="RootCopy">The last <see cref="CopiedAcl"/> of the root, or null if its ACL is the choice of an operator.</param>
+/// <param name="ReportsCopy">The same for the reports.</param>
+internal sealed record DelegatedRoot(string Chroot, string Root, string[]? RootCopy = null, string[]? ReportsCopy = null)
 {
     [JsonIgnore]
     public ZnodePath Path => ApplicationMap.Join(Chroot, Root);
@@ -18,11 +19,13 @@ internal sealed record DelegatedRoot(string Chroot, string Root, bool HasCopy = 
     [JsonIgnore]
     public ZnodePath Reports => ApplicationMap.Join(Chroot, RolloutPaths.Of(RolloutPaths.Status, Root));
 
+    public bool HasCopyAt(ZnodePath znode) => (znode == Path && RootCopy is not null) || (znode == Reports && ReportsCopy is not null);
+
     /// <returns>Null if the person has another role, or the application no longer exists.</returns>
     public static DelegatedRoot? Of(Person person, Roster roster) =>
         person is { ConfigRoot: { } root, Application: { } name } && roster.FindApplication(name) is { } application ? new(application.Root.Value, root) : null;
 
-    /// <summary>Returns the editors' ACL entries. They lack the admin permission, with which an editor could lock out the application.</summary>
+    /// <summary>Returns the editors' ACL entries. They lack the admin permission, so an editor cannot change the root's ACL.</summary>
     public Acl[] GrantEditors(Roster roster, ZnodePath znode) =>
     [
         .. from person in roster.People

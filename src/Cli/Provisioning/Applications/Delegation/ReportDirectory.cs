@@ -38,6 +38,10 @@ internal sealed class ReportDirectory(Administration admin, DelegatedRoot root)
         await WaitForAsync(reports, cancellationToken);
     }
 
+    /// <summary>A directory that stayed would show that its path is a root.</summary>
+    public async Task DeleteIfEmptyAsync(CancellationToken cancellationToken) =>
+        await admin.Client.BeginTransaction().Delete(root.Reports).TryCommitAsync(cancellationToken);
+
     /// <summary>Returns the existing subtrees that the instances read. Only the Spring Cloud layout has others than the root.</summary>
     private async Task<List<ZnodePath>> FindSubtreesAsync(ZnodePath[] reports, CancellationToken cancellationToken)
     {
