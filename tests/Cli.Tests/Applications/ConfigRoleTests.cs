@@ -165,6 +165,14 @@ public sealed class ConfigRoleTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_editor_who_becomes_a_reader_can_read_the_reports()
+    {
+        await _server.SucceedAsync("cert issue ann --config --app orders", IssueSam);
+
+        await _server.SucceedAsync("cert issue ann --read-only --yes", $"config get {AsAnn}", $"ls {Reports} {AsAnn}");
+    }
+
+    [Fact]
     public async Task The_editor_of_a_restricted_document_can_use_its_earlier_history()
     {
         await _server.SucceedAsync("create /config --acl x509:CN=orders:cdrwa --app orders");

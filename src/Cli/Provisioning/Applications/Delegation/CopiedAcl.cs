@@ -3,10 +3,14 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Applications;
 
+/// <summary>What the tool has written to a znode's ACL.</summary>
+/// <param name="Inherited">The entries that are not those of editors.</param>
+internal sealed record AclCopy(string[] Entries, string[] Inherited);
+
 /// <summary>The ACL of one znode that editors use. An ACL replaces the inherited one, so it is a copy of that, with the editors added.</summary>
 /// <param name="current">Null if the znode does not exist.</param>
 /// <param name="lastCopy">The entries that the tool wrote last, or null if the ACL is not a copy.</param>
-internal sealed class CopiedAcl(IReadOnlyList<Acl>? current, IReadOnlyList<Acl> inherited, Acl[] editors, string[]? lastCopy)
+internal sealed class CopiedAcl(IReadOnlyList<Acl>? current, IReadOnlyList<Acl> inherited, Acl[] editors, AclCopy? lastCopy)
 {
     public bool Exists => current is not null;
 
@@ -16,13 +20,13 @@ internal sealed class CopiedAcl(IReadOnlyList<Acl>? current, IReadOnlyList<Acl> 
     public IReadOnlyList<Acl> Wanted => Update(current ?? Acl.Open);
 
     /// <summary>The record to store before the update, with which the next command can finish an interrupted one.</summary>
-    public string[]? RecordBefore => current is null || AclTree.IsOpen(current) || !Follows ? RecordAfter : lastCopy;
+    public AclCopy? RecordBefore => current is null || AclTree.IsOpen(current) || !Follows ? RecordAfter : lastCopy;
 
-    public string[]? RecordAfter => Follows ? Entries(Copy) : null;
+    public AclCopy? RecordAfter => Follows ? new(Entries(Copy), Entries(Copy.Intersect(inherited))) : null;
 
     private IReadOnlyList<Acl> Copy => editors is [] ? Acl.Open : AclEditor.Merge([.. inherited, .. editors]);
 
-    public static async Task<CopiedAcl> ReadAsync(Administration admin, ZnodePath path, Acl[] editors, string[]? lastCopy, CancellationToken cancellationToken)
+    public static async Task<CopiedAcl> ReadAsync(Administration admin, ZnodePath path, Acl[] editors, AclCopy? lastCopy, CancellationToken cancellationToken)
     {
         var tree = new AclTree(admin.Client);
         return new(await tree.GetStoredAsync(path, cancellationToken), (await tree.FindAsync(path.Parent, cancellationToken)).Entries, editors, lastCopy);
@@ -39,6 +43,6 @@ internal sealed class CopiedAcl(IReadOnlyList<Acl>? current, IReadOnlyList<Acl> 
 
     /// <summary>A revocation removes an entry from every ACL, so only the loss of one that is still inherited shows an operator's choice.</summary>
     private bool IsCopy(IReadOnlyList<Acl> acl) => AclTree.IsOpen(acl) || (lastCopy is not null
-        && !Entries(acl).Except([.. lastCopy, .. Entries(inherited), .. Entries(Copy)]).Any()
-        && !lastCopy.Except(Entries(acl)).Intersect(Entries(inherited)).Any());
+        && !Entries(acl).Except([.. lastCopy.Entries, .. Entries(inherited), .. Entries(Copy)]).Any()
+        && !lastCopy.Inherited.Except(Entries(acl)).Intersect(Entries(inherited)).Any());
 }

@@ -10,7 +10,7 @@ namespace Coordination.Cli.Applications;
 /// <param name="Root">The configuration root, as the application names it.</param>
 /// <param name="RootCopy">The last <see cref="CopiedAcl"/> of the root, or null if its ACL is the choice of an operator.</param>
 /// <param name="ReportsCopy">The same for the reports.</param>
-internal sealed record DelegatedRoot(string Chroot, string Root, string[]? RootCopy = null, string[]? ReportsCopy = null)
+internal sealed record DelegatedRoot(string Chroot, string Root, AclCopy? RootCopy = null, AclCopy? ReportsCopy = null)
 {
     [JsonIgnore]
     public ZnodePath Path => ApplicationMap.Join(Chroot, Root);

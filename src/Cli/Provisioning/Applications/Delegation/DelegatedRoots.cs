@@ -70,7 +70,7 @@ internal static class DelegatedRoots
             await SaveAsync(root.Path, hasEditors ? root with { RootCopy = own.RecordAfter, ReportsCopy = reports.RecordAfter } : null);
         }
 
-        async Task<CopiedAcl> ReadAclAsync(DelegatedRoot root, ZnodePath path, string[]? lastCopy)
+        async Task<CopiedAcl> ReadAclAsync(DelegatedRoot root, ZnodePath path, AclCopy? lastCopy)
         {
             CopiedAcl acl = await CopiedAcl.ReadAsync(admin, path, root.GrantEditors(admin.Roster, path), chosen.Contains(path) ? null : lastCopy, cancellationToken);
             if (lastCopy is not null && !acl.Follows)
