@@ -54,7 +54,7 @@ public sealed class WholeListTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("""[{"Tags":["a"]}]""", "N:0:Secret=s N:0:Tags:0=a")]
+    [InlineData("""[{"Tags":["t"]}]""", "N:0:Secret=s N:0:Tags:0=t")]
     [InlineData("""[{"Tags":[]}]""", "N:0:Secret=s")]
     [InlineData("""[{"Host":"h"}]""", "N:0:Host=h N:0:Secret=s N:0:Tags:0=t N:0:Tags:1=u")]
     public async Task Keys_inside_an_element_merge_and_a_nested_list_ends(string list, string expected)

@@ -69,8 +69,10 @@ public sealed class ActivityLogTests : IDisposable
             for (int i = 0; i < 12; i++)
             {
                 using RawClient expiring = await server.ConnectAsync();
+                int port = expiring.LocalEndPoint.Port;
                 await server.Host.CallAsync((replica, _) => replica.ExpireSession(expiring.Session.SessionId));
-                expected.Add($"301 Session 0x{expiring.Session.SessionId:x} expired: expired on request ");
+                expected.Add($"301 Session 0x{expiring.Session.SessionId:x} expired: expired on request; "
+                    + $"last seen on this server: 127.0.0.1:{port} ");
             }
 
             using RawClient closing = await server.ConnectAsync();

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 
@@ -14,6 +15,9 @@ internal enum FirstLoad
 /// <summary>Starts a source as its policy says, and passes each change on: to the host's verdict, the fallback file and the report.</summary>
 internal sealed class CoordinationConfigurationProvider : StoredProvider
 {
+    /// <summary>The latest provider of each source. A builder builds all its sources before it loads one.</summary>
+    private static readonly ConditionalWeakTable<IConfigurationSource, StoredProvider> Latest = [];
+
     private readonly StartPolicy? _policy;
     private readonly ReportBuilder _reports;
     private volatile StatusReporter? _reporter;
@@ -26,6 +30,7 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
         (Source, _policy, _reports) = (source, policy, new(this));
         Values = Hosted?.EarlyValues ?? Values;
         Hosted?.Providers[this] = null;
+        Latest.AddOrUpdate(source, this);
     }
 
     public CoordinationConfigurationSource Source { get; }
@@ -64,7 +69,7 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
         if (Hosted is { Policy: null } || (State.HasStarted && IsInChange))
             return;
 
-        Earlier.Copies?.Load(static source => (source as CoordinationConfigurationSource)?.Built);
+        Earlier.Copies?.Load(static source => Latest.TryGetValue(source, out StoredProvider? provider) ? provider : null);
         if (!State.HasStarted)
             Start();
         else if (!Loader!.Load(Source.ConnectTimeout))

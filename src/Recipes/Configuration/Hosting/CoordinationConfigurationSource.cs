@@ -126,9 +126,6 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>The host that checks the values. Null until one has chosen the values to start with.</summary>
     internal HostConfiguration? Host { get; set; }
 
-    /// <summary>The latest provider. A builder builds all its sources before it loads one.</summary>
-    internal CoordinationConfigurationProvider? Built { get; private set; }
-
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
@@ -143,7 +140,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
         provider.Earlier.IsBeingAdded = Hosted is null && builder is IConfigurationRoot && builder.Sources.LastOrDefault() == this;
         if (builder is not IConfigurationRoot && builder.Sources.IndexOf(this) is >= 0 and var position)
             provider.Earlier.Copies = new(builder, position, provider);
-        return Built = provider;
+        return provider;
     }
 
     internal SourceSettings ToSettings()
