@@ -62,6 +62,10 @@ internal sealed class ConfigurationValues
     /// <summary>Returns the outermost whole list that is or contains a key, or null.</summary>
     public string? ListOf(string key) => ElementOf(key) is { } element ? KeyReads.ParentOf(element) : IsWholeList(key) ? key : null;
 
+    /// <summary>Whether a list has an element that is not just a value.</summary>
+    public bool HasObjects(string list) => ChildrenOf(list).Select(index => ConfigurationPath.Combine(list, index))
+        .Any(element => Keys.GetValueOrDefault(element) is null || ChildrenOf(element).Any());
+
     /// <summary>Whether another source has a different value or shape at or under a path.</summary>
     public bool IsContradictedBy(IConfigurationProvider other, string path)
     {

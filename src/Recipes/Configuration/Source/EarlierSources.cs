@@ -20,6 +20,9 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
     public SourceCopies? Copies { get; set; }
 
+    /// <summary>The type of an earlier source of a plain builder that cannot be copied, or null. No element then takes an earlier key.</summary>
+    public string? UnknownSource { get; set; }
+
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
     private List<IConfigurationProvider> All =>
@@ -34,7 +37,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     public void Use(IConfigurationRoot root)
     {
         (SourceCopies? copies, _configuration, Copies) = (Copies, root, null);
-        copies?.DisposeExcept(root.Providers);
+        copies?.Dispose();
     }
 
     public IEnumerable<string> Remaining(IEnumerable<string> earlierNames, string? section)
@@ -43,8 +46,10 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             return earlierNames;
 
         string[] names = [.. earlierNames.Where(name => ConfigurationPath.Combine(section, name) is var path && !Stored.Has(path) && !Stored.Drops(path))];
-        if (names.Length == 0 || Stored.ElementOf(section) is not { } element || Providers is not { } providers)
+        if (names.Length == 0 || Stored.ElementOf(section) is not { } element)
             return names;
+        if (Providers is not { } providers)
+            return UnknownSource is null ? names : [];
 
         ILookup<bool, string> byContradiction = (
             from earlier in providers
@@ -64,13 +69,13 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             return Providers?.Any(earlier => earlier.TryGet(key, out _)) != false;
         if (Stored.ElementOf(key) is not { } element)
             return false;
+        if (Providers is not { } providers)
+            return UnknownSource is not null;
 
-        IConfigurationProvider[] suppliers = Array.FindAll(Providers ?? [], earlier => earlier.TryGet(key, out _));
+        IConfigurationProvider[] suppliers = Array.FindAll(providers, earlier => earlier.TryGet(key, out _));
         IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
         agreeing?.TryGet(key, out value);
-
-        // A file and its copy reload one after the other, so the value must come from the one that was compared.
-        return agreeing != suppliers.FirstOrDefault() || (Copies is not null && agreeing is FileConfigurationProvider);
+        return agreeing != suppliers.FirstOrDefault();
     }
 
     /// <summary>Lists the keys of earlier sources at or under a path that read as null because of this provider.</summary>
@@ -82,21 +87,23 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <returns>Why the values must be rejected, or null.</returns>
     public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
     {
-        if (values.HasLists)
-            Copies?.Read(includesLater: false);
+        // The rule also holds once the real providers are known, because the next start must accept the same values.
+        if (UnknownSource is not null && ListsIn(values, changed).Where(values.HasObjects).ToArray() is [_, ..] lists)
+        {
+            return new(OneLine($"The stored list {Name(lists)} has objects, and a plain ConfigurationBuilder cannot show whether the earlier "
+                + $"{UnknownSource} has keys of them. Add that source after this one, or use a ConfigurationManager."));
+        }
 
         using var scope = new SnapshotScope(new() { [provider] = values });
-        EarlierSources[] withLists =
-            [.. (Copies?.Stored ?? All.OfType<StoredProvider>()).Select(static other => other.Earlier).Where(static other => other.Stored.HasLists)];
-
-        // A later source can supply the keys.
-        foreach (EarlierSources other in withLists.Where(other => other.Copies is not null && other.OverwritingDefaults(changed).Any()))
-            other.Copies?.Read(includesLater: true);
+        IEnumerable<EarlierSources> withLists = All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists);
         string[] keys = [.. withLists.SelectMany(other => other.OverwritingDefaults(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
         return keys.Length == 0 ? null : new(OneLine(
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
             + "Store those keys too, or remove that element from the earlier source."));
     }
+
+    private static IEnumerable<string> ListsIn(ConfigurationValues values, IEnumerable<string> keys) =>
+        keys.Select(values.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase);
 
     private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
     {
@@ -107,7 +114,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     /// <summary>Lists the hidden keys whose null the binder would assign to a property, in the lists that contain some keys.</summary>
     private IEnumerable<string> OverwritingDefaults(IEnumerable<string> keys) =>
-        keys.Select(Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(HiddenAt)
+        ListsIn(Stored, keys).SelectMany(HiddenAt)
             .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key)));
 
     private bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();

@@ -1,104 +1,83 @@
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.CommandLine;
+using Microsoft.Extensions.Configuration.EnvironmentVariables;
+using Microsoft.Extensions.Configuration.Memory;
+using Microsoft.Extensions.FileProviders;
 using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
 
 /// <summary>Stands in for the other providers of a plain configuration builder, which shows a source only the other sources.</summary>
 /// <remarks>
-/// Each source is built a second time. Earlier files and streams are read at once, because their content may not last. Any other source can be
-/// remote, so it is read only when a whole list needs it. A host that knows the real providers ends the use of the copies.
+/// Each local source is built a second time, and the copy loads whenever the application's provider does. A host that knows the real providers
+/// ends the use of the copies.
 /// </remarks>
 internal sealed class SourceCopies : IDisposable
 {
-    private readonly IConfigurationBuilder _builder;
+    [ThreadStatic]
+    private static bool _isLoadingCopy;
+
     private readonly IConfigurationSource[] _sources;
     private readonly IConfigurationProvider?[] _providers;
     private readonly int _position;
     private readonly StoredProvider _owner;
-    private readonly List<IDisposable> _owned = [];
-    private readonly Lock _lock = new();
-    private volatile IConfigurationProvider[] _inUse = [];
-    private bool _isDisposed;
+    private readonly List<IDisposable> _subscriptions = [];
 
     /// <summary>Call it before the builder's providers load.</summary>
     /// <param name="position">The index of the owner's source.</param>
     public SourceCopies(IConfigurationBuilder builder, int position, StoredProvider owner)
     {
-        (_builder, _sources, _position, _owner) = (builder, [.. builder.Sources], position, owner);
-        _providers = [.. _sources.Select(source => source is StreamConfigurationSource stream ? CopyOfStream(stream) : null)];
+        (_sources, _position, _owner) = ([.. builder.Sources], position, owner);
+        _providers = [.. _sources.Select((source, index) => source switch
+        {
+            FileConfigurationSource file => CopyOfFile(file, builder, isEarlier: index < position),
+            StreamConfigurationSource stream => CopyOfStream(stream, builder),
+            ChainedConfigurationSource chained => ViewOf(chained, builder),
+            _ => CanCopy(source) ? source.Build(builder) : null,
+        })];
     }
 
-    /// <summary>The copies and the stored providers, in their order. It is empty until <see cref="Read"/>.</summary>
-    public IReadOnlyList<IConfigurationProvider> Providers => _inUse;
+    /// <summary>The copies and the stored providers, in their order.</summary>
+    public IEnumerable<IConfigurationProvider> Providers => _providers.OfType<IConfigurationProvider>();
 
-    /// <summary>The providers of this library's sources, which need no copy.</summary>
-    public IEnumerable<StoredProvider> Stored => _providers.OfType<StoredProvider>();
+    /// <summary>Any other source can be remote, change unobserved, or hand its latest provider to the application.</summary>
+    public static bool CanCopy(IConfigurationSource source) => source is FileConfigurationSource or StreamConfigurationSource
+        or ChainedConfigurationSource or MemoryConfigurationSource or EnvironmentVariablesConfigurationSource or CommandLineConfigurationSource;
 
     /// <summary>Follows a load of the builder's own providers.</summary>
     /// <param name="storedBy">Returns the provider that one of this library's sources has built last, or null for another source.</param>
     public void Load(Func<IConfigurationSource, StoredProvider?> storedBy)
     {
-        lock (_lock)
+        for (int i = 0; i < _sources.Length; i++)
         {
-            for (int i = 0; i < _sources.Length; i++)
-            {
-                if (_providers[i] is null)
-                    _providers[i] = i < _position && _sources[i] is FileConfigurationSource ? TryCopy(_sources[i]) : storedBy(_sources[i]);
-                else if (_providers[i] is { } copy and not (StoredProvider or StreamConfigurationProvider))
-                    copy.Load();
-            }
+            if (_providers[i] is null or StoredProvider)
+                _providers[i] ??= storedBy(_sources[i]);
+            else if (_sources[i] is not StreamConfigurationSource && (i > _position || _sources[i] is not FileConfigurationSource))
+                LoadCopy(_providers[i]!);
         }
     }
 
-    /// <summary>Reads the earlier sources that have no copy yet, and optionally the later ones.</summary>
-    public void Read(bool includesLater)
-    {
-        lock (_lock)
-        {
-            for (int i = 0; i < (includesLater ? _sources.Length : _position) && !_isDisposed; i++)
-                _providers[i] ??= _sources[i] is StreamConfigurationSource ? null : TryCopy(_sources[i]);
-            _inUse = [.. _providers.OfType<IConfigurationProvider>()];
-        }
-    }
+    public void Dispose() => _subscriptions.ForEach(static subscription => subscription.Dispose());
 
-    public void Dispose() => DisposeExcept([]);
-
-    /// <param name="inUse">The application's providers. A source can return the same one each time.</param>
-    public void DisposeExcept(IEnumerable<IConfigurationProvider> inUse)
+    private static void LoadCopy(IConfigurationProvider copy)
     {
-        lock (_lock)
-        {
-            _isDisposed = true;
-            foreach (IDisposable owned in _owned.Except(inUse.OfType<IDisposable>()))
-                owned.Dispose();
-            _owned.Clear();
-        }
-    }
-
-    /// <summary>A source that cannot be read is no evidence against a list, so it is left out until the next change.</summary>
-    private IConfigurationProvider? TryCopy(IConfigurationSource source)
-    {
+        _isLoadingCopy = true;
         try
         {
-            // A chained provider is only a view, and would dispose the configuration that it shows.
-            IConfigurationProvider copy = source.Build(_builder);
-            if (copy is IDisposable disposable and not ChainedConfigurationProvider)
-                _owned.Add(disposable);
             copy.Load();
-            _owned.Add(ChangeToken.OnChange(copy.GetReloadToken, OnChanged));
-            return copy;
         }
-        catch (Exception e)
+        catch (Exception)
         {
-            ConfigurationLog.LogWarning(_owner.Log.Logger, _owner.Settings.Root.Value, OneLine(
-                $"Its lists are not compared with {source.GetType().Name}, which could not be read a second time. "
-                + $"A ConfigurationManager needs no second read. The error was: {e.Message}"));
-            return null;
+            // The application's provider reads the same content, and reports the error.
+        }
+        finally
+        {
+            _isLoadingCopy = false;
         }
     }
 
     /// <summary>A provider consumes its stream, so the copy gets another.</summary>
-    private IConfigurationProvider? CopyOfStream(StreamConfigurationSource source)
+    private static IConfigurationProvider? CopyOfStream(StreamConfigurationSource source, IConfigurationBuilder builder)
     {
         if (source.Stream is not { CanRead: true } stream)
             return null;
@@ -106,17 +85,73 @@ internal sealed class SourceCopies : IDisposable
         using var content = new MemoryStream();
         stream.CopyTo(content);
         source.Stream = new MemoryStream(content.ToArray());
-        IConfigurationProvider? copy = TryCopy(source);
+        IConfigurationProvider copy = source.Build(builder);
+        LoadCopy(copy);
         if (stream.CanSeek)
             stream.Seek(-content.Length, SeekOrigin.Current);
         source.Stream = stream.CanSeek ? stream : new MemoryStream(content.ToArray());
         return copy;
     }
 
-    /// <summary>The listeners may have read a list before the copy of its source had changed.</summary>
+    /// <summary>The copy does not watch the file, because it would then change before or after the application's provider.</summary>
+    private IConfigurationProvider CopyOfFile(FileConfigurationSource source, IConfigurationBuilder builder, bool isEarlier)
+    {
+        (bool reloads, source.ReloadOnChange) = (source.ReloadOnChange, false);
+        IConfigurationProvider copy = source.Build(builder);
+        source.ReloadOnChange = reloads;
+        if (isEarlier && source.FileProvider is not null)
+            _subscriptions.Add(new ObservedFiles(source, () => OnFileRead(copy)));
+        return copy;
+    }
+
+    private IConfigurationProvider ViewOf(ChainedConfigurationSource source, IConfigurationBuilder builder)
+    {
+        IConfigurationProvider view = source.Build(builder);
+        _subscriptions.Add(ChangeToken.OnChange(view.GetReloadToken, OnChanged));
+        return view;
+    }
+
+    private void OnFileRead(IConfigurationProvider copy)
+    {
+        if (_isLoadingCopy)
+            return;
+
+        LoadCopy(copy);
+        OnChanged();
+    }
+
+    /// <summary>A change can hide other keys, or end the conflict for which a list was rejected.</summary>
     private void OnChanged()
     {
         if (_owner.State.HasStarted && (_owner.Values.HasLists || _owner.IsStale))
-            _owner.RequestReview(notify: _owner.Values.HasLists);
+            _owner.RequestReview(notify: false);
+    }
+
+    /// <summary>Reports when a source's provider is about to read its file.</summary>
+    private sealed class ObservedFiles : IFileProvider, IDisposable
+    {
+        private readonly FileConfigurationSource _source;
+        private readonly IFileProvider _files;
+        private volatile Action? _beforeRead;
+
+        public ObservedFiles(FileConfigurationSource source, Action beforeRead) =>
+            (_source, _files, _beforeRead, source.FileProvider) = (source, source.FileProvider!, beforeRead, this);
+
+        public IFileInfo GetFileInfo(string subpath)
+        {
+            _beforeRead?.Invoke();
+            return _files.GetFileInfo(subpath);
+        }
+
+        public IDirectoryContents GetDirectoryContents(string subpath) => _files.GetDirectoryContents(subpath);
+
+        public IChangeToken Watch(string filter) => _files.Watch(filter);
+
+        public void Dispose()
+        {
+            _beforeRead = null;
+            if (_source.FileProvider == this)
+                _source.FileProvider = _files;
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Primitives;
@@ -11,6 +12,8 @@ namespace Coordination.Recipes.Tests;
 public sealed class PlainBuilderTests : HostFixture
 {
     private const string Bob = """{"L":[{"Name":"bob"}]}""";
+    private const string BobWithRole = """{"L":[{"Name":"bob","Roles":["own"]}]}""";
+    private const string Eve = """{"L":[{"Name":"eve","Roles":["admin"]}]}""";
 
     [Theory]
     [InlineData("file")]
@@ -46,24 +49,31 @@ public sealed class PlainBuilderTests : HostFixture
     }
 
     [Fact]
-    public async Task A_remote_source_is_read_again_only_once_a_list_is_stored_and_its_changes_count()
+    public async Task After_an_unknown_source_a_list_of_objects_is_rejected_and_the_source_is_built_once()
     {
-        await WriteAsync("/config", """{"A":1}""");
-        var vault = new Vault { Name = "bob" };
+        await WriteAsync("/config", """{"A":1,"L":["bob"]}""");
+        var vault = new Vault();
         using ConfigurationRoot root = Build(new ConfigurationBuilder().Add(vault));
-        Assert.Single(vault.Providers);
+        Assert.Equal(("0=bob", null, "vault"), (Show(root), root["L:0:Password"], root["Other"]));
 
         await WriteAsync("/config", """{"A":2,"L":[{"Name":"bob"}]}""");
-        await UntilAsync(() => root["A"] == "2", "the list applies");
-        Assert.Equal("0:Name=bob 0:Password=x", Show(root));
 
-        string? seen = null;
-        using IDisposable listener = ChangeToken.OnChange(root.GetReloadToken, () => seen = Show(root));
-        vault.Name = "eve";
-        vault.Providers.ForEach(static provider => provider.Load());
+        await UntilAsync(() => HostConfiguration.FindIn(root).Single().IsStale, "the change is rejected");
+        Assert.Equal(("0=bob", "1", 1), (Show(root), root["A"], vault.Builds));
+        Exception refusal = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(vault)));
+        Assert.Matches("'L'.*Vault.*ConfigurationManager", refusal.Message);
+    }
 
-        await UntilAsync(() => seen == "0:Name=bob", "a listener sees the element without the password");
-        Assert.Equal(2, vault.Providers.Count);
+    [Fact]
+    public async Task An_unknown_source_that_comes_later_adds_its_keys()
+    {
+        await WriteAsync("/config", Bob);
+        var vault = new Vault();
+
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(["--L:0:Role=reader"])
+            .Add(Stored("/config")).Add(vault).Build();
+
+        Assert.Equal(("0:Name=eve 0:Password=x 0:Role=reader", 1), (Show(root), vault.Builds));
     }
 
     [Fact]
@@ -96,52 +106,61 @@ public sealed class PlainBuilderTests : HostFixture
     }
 
     [Fact]
-    public async Task A_source_that_cannot_be_read_again_blocks_no_list_and_keeps_its_keys()
-    {
-        await WriteAsync("/config", Bob);
-
-        using ConfigurationRoot root = Build(new ConfigurationBuilder().Add(new Vault { Name = "bob", MaxReaders = 1 }));
-
-        Assert.Equal("0:Name=bob 0:Password=x", Show(root));
-    }
-
-    [Fact]
     public async Task A_later_source_can_supply_the_key_of_a_contradicting_element()
     {
         await WriteAsync("/config", Bob);
 
-        using var root = (ConfigurationRoot)new ConfigurationBuilder().Add(new Vault()).Add(Stored("/config"))
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().AddCommandLine(["--L:0:Name=eve", "--L:0:Password=x"]).Add(Stored("/config"))
             .AddInMemoryCollection([new("L:0:Password", "own")]).Build();
 
         Assert.Equal("0:Name=bob 0:Password=own", Show(root));
     }
 
-    [Fact]
-    public async Task A_file_that_has_reloaded_before_its_copy_shows_no_other_password()
+    [Theory]
+    [InlineData("{}", Eve, null)]
+    [InlineData(Eve, "{}", null)]
+    [InlineData(BobWithRole, Eve, null)]
+    [InlineData(Eve, BobWithRole, "own")]
+    [InlineData(BobWithRole, """{"L":[{"Name":"bob","Roles":["new"]}]}""", "new")]
+    public async Task The_first_listener_of_a_file_that_reloads_sees_the_right_element(string before, string after, string? role)
     {
         await WriteAsync("/config", Bob);
-        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"bob","Password":"own"}]}""");
+        await File.WriteAllTextAsync(Fallback, before);
         using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback));
-        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"eve","Password":"x"}]}""");
+        await File.WriteAllTextAsync(Fallback, after);
+        List<string?> seen = [];
+        using IDisposable listener = ChangeToken.OnChange(root.GetReloadToken, () => seen.Add(root["L:0:Roles:0"]));
 
         root.Providers.First().Load();
 
-        Assert.Equal("0:Name=bob 0:Password=own", Show(root));
+        Assert.Equal([role], seen);
+    }
+
+    [Fact]
+    public async Task A_watched_file_reloads_and_ends_a_conflict()
+    {
+        await WriteAsync("/config", "{}");
+        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"eve","Password":"x"}]}""");
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback, optional: false, reloadOnChange: true));
+        await WriteAsync("/config", Bob);
+        await UntilAsync(() => HostConfiguration.FindIn(root).Single().IsStale, "the change is rejected");
+
+        await File.WriteAllTextAsync(Fallback, """{"A":1}""");
+
+        await UntilAsync(() => (root["A"], Show(root)) == ("1", "0:Name=bob"), "the list applies");
     }
 
     [Fact]
     public async Task A_started_host_compares_with_the_real_providers()
     {
         await WriteAsync("/config", Bob);
-        var vault = new Vault { Name = "bob" };
-        using IHost host = new HostBuilder().ConfigureAppConfiguration(builder => builder.Add(vault).Add(Stored("/config")))
+        using IHost host = new HostBuilder().ConfigureAppConfiguration(builder => builder.AddInMemoryCollection().Add(Stored("/config")))
             .ConfigureServices(static services => services.AddCoordinationLiveOptions()).Build();
         await host.StartAsync();
         var root = (ConfigurationRoot)host.Services.GetRequiredService<IConfiguration>();
-        Assert.Equal("0:Name=bob 0:Password=x", Show(root));
 
-        vault.Name = "eve";
-        vault.Providers[0].Load();
+        root.Providers.SkipLast(1).Last().Set("L:0:Name", "eve");
+        root.Providers.SkipLast(1).Last().Set("L:0:Password", "x");
 
         Assert.Equal(("0:Name=bob", null), (Show(root), root["L:0:Password"]));
     }
@@ -164,25 +183,12 @@ public sealed class PlainBuilderTests : HostFixture
 
     private sealed class Vault : IConfigurationSource
     {
-        public string Name { get; set; } = "eve";
-
-        public int MaxReaders { get; init; } = int.MaxValue;
-
-        public List<IConfigurationProvider> Providers { get; } = [];
+        public int Builds { get; private set; }
 
         public IConfigurationProvider Build(IConfigurationBuilder builder)
         {
-            Providers.Add(Providers.Count < MaxReaders ? new Provider(this) : throw new IOException("The vault is sealed."));
-            return Providers[^1];
-        }
-
-        private sealed class Provider(Vault vault) : ConfigurationProvider
-        {
-            public override void Load()
-            {
-                Data = new Dictionary<string, string?> { ["L:0:Name"] = vault.Name, ["L:0:Password"] = "x" };
-                OnReload();
-            }
+            Builds++;
+            return new MemoryConfigurationSource { InitialData = [new("L:0:Name", "eve"), new("L:0:Password", "x"), new("Other", "vault")] }.Build(builder);
         }
     }
 }
