@@ -28,7 +28,7 @@ internal sealed class ScanSchedule(Func<SessionInfo> session, TimeProvider time)
         Volatile.Write(ref _readAt, Math.Max(_readAt, _start));
     }
 
-    /// <summary>Notes that a watch has kept the result current until now.</summary>
+    /// <summary>Records that the result is still current, because its watch has reported no change.</summary>
     public void MarkCurrent() => Volatile.Write(ref _readAt, time.GetTimestamp());
 
     /// <summary>Whether the pause is over. It lasts <paramref name="factor"/> times as long as a pass, but only the minimum after a reconnect.</summary>

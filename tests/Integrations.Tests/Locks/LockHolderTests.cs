@@ -80,7 +80,7 @@ public sealed class LockHolderTests : IClassFixture<ServerFixture>, IAsyncDispos
         var mutex = new DistributedLock(context, "a", "/locks/a", new() { Naming = naming, Identity = identity, MaximumHoldTime = Limit });
         IDistributedLockHandle first = await Client.CreateLock("/locks/a", new() { Naming = naming }).AcquireAsync();
         Task<IDistributedLockHandle> waiting = mutex.AcquireAsync().AsTask();
-        await Eventually.HoldsAsync(async () => (await mutex.InspectAsync()).Waiters.Any(), static () => "nobody waits.");
+        await Eventually.HoldsAsync(async () => (await mutex.InspectAsync()).Waiters.Any(), static () => "The lock has no waiter.");
         _clock.Advance(2 * Limit);
         await first.DisposeAsync();
 
