@@ -52,6 +52,7 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
         // The result is not needed. Reading the configuration prints its warnings, if it has any.
         await store.ReadStoredAsync(cancellationToken);
         IReadOnlyList<ConfigurationRevision> revisions = await writer.GetHistoryAsync(cancellationToken);
+        Dictionary<long, UndoMark> undone = UndoneRevisions.Find(revisions);
         if (key is not null)
             revisions = [.. revisions.Where(revision => Lists(revision, key) || IsPossibleMatch(revision, key))];
         if (call.Json)
@@ -66,12 +67,14 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
                 revision.Keys,
                 revision.KeyCount,
                 PossibleMatch = IsPossibleMatch(revision, key),
+                UndoneBy = undone.GetValueOrDefault(revision.Number)?.By,
+                Rejected = undone.GetValueOrDefault(revision.Number)?.WasRejected == true,
             }));
         }
         else if (revisions.Count > 0)
         {
             call.Output.Table(["REVISION", "TIME", "AUTHOR", "KEYS", "MESSAGE"], revisions.Select(IReadOnlyList<string?> (revision) =>
-                [Invariant($"{revision.Number}"), TimeOf(revision), revision.Author, KeysOf(revision, key), MessageOf(revision)]));
+                [Invariant($"{revision.Number}"), TimeOf(revision), revision.Author, KeysOf(revision, key), MessageOf(revision, undone)]));
         }
 
         if (revisions.Count == 0)
@@ -99,6 +102,10 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
         string keys = string.Join(", ", shown) + (revision.KeyCount > 3 ? Invariant($" and {revision.KeyCount - 3:N0} more") : "");
         return IsPossibleMatch(revision, key) ? $"(possible match) {keys}".TrimEnd() : keys;
     }
+
+    private static string? MessageOf(ConfigurationRevision revision, Dictionary<long, UndoMark> undone) => undone.TryGetValue(revision.Number, out UndoMark? mark)
+        ? Invariant($"{MessageOf(revision)} ({(mark.WasRejected ? "rejected, " : "")}undone by revision {mark.By})").TrimStart()
+        : MessageOf(revision);
 
     private static string? MessageOf(ConfigurationRevision revision) => revision.Kind switch
     {

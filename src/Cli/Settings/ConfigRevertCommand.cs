@@ -9,8 +9,11 @@ internal sealed class ConfigRevertCommand : ConfigWriteCommand
     private readonly Option<bool> _dryRun = DryRunOption();
 
     public ConfigRevertCommand()
-        : base("revert", "Undo one change, and keep the later ones.", "coordination config revert 42 --root /config/orders --wait 10s") =>
+        : base("revert", "Undo one change, and keep the later ones.", "coordination config revert 42 --root /config/orders --wait 10s")
+    {
         AddAll(_revision, _dryRun);
+        AddYesOption();
+    }
 
     public override string Remarks => $"The exit code is {ExitCodes.Conflict} if one of the change's znodes or list elements has changed since.";
 
@@ -18,6 +21,6 @@ internal sealed class ConfigRevertCommand : ConfigWriteCommand
     {
         SettingStore store = await OpenForChangeAsync(call, call.Get(_dryRun), cancellationToken);
         ConfigurationPlan plan = await store.Writer.PlanRevertAsync(call.Get(_revision), cancellationToken);
-        return call.Get(_dryRun) ? await PreviewAsync(call, store, plan, cancellationToken) : await CommitAsync(call, store, plan, cancellationToken);
+        return await ReturnAsync(call, store, plan, call.Get(_dryRun), cancellationToken);
     }
 }

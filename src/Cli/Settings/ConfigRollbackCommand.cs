@@ -15,8 +15,11 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
     private readonly Option<bool> _dryRun = DryRunOption();
 
     public ConfigRollbackCommand()
-        : base("rollback", "Return to a revision, by undoing all later changes.", "coordination config rollback 41 --root /config/orders --wait 10s") =>
+        : base("rollback", "Return to a revision, by undoing all later changes.", "coordination config rollback 41 --root /config/orders --wait 10s")
+    {
         AddAll(_revision, _force, _dryRun);
+        AddYesOption();
+    }
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
@@ -36,6 +39,6 @@ internal sealed class ConfigRollbackCommand : ConfigWriteCommand
 
         if (plan.UndoneChangeCount > 1)
             call.Output.Note(Invariant($"This rollback undoes all {plan.UndoneChangeCount} changes after revision {revision}."));
-        return call.Get(_dryRun) ? await PreviewAsync(call, store, plan, cancellationToken) : await CommitAsync(call, store, plan, cancellationToken);
+        return await ReturnAsync(call, store, plan, call.Get(_dryRun), cancellationToken);
     }
 }

@@ -76,6 +76,23 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         return replaced;
     }
 
+    /// <summary>Previews or commits a revert or a rollback. It warns first if that stores an undone change again, as the dashboard does.</summary>
+    protected async Task<int> ReturnAsync(Invocation call, SettingStore store, ConfigurationPlan plan, bool isDryRun, CancellationToken cancellationToken)
+    {
+        // Both return to the values before the first change that they undo. A revert does so only for the keys of that change.
+        HistoryUndo undo = plan.Undo!;
+        UndoMark? mark = UndoneRevisions.Find(await store.Writer.GetHistoryAsync(cancellationToken)).GetValueOrDefault(undo.First - 1);
+        if (mark is not null && plan.Changes.Count > 0 && (undo.IsRollback || mark.By == undo.First))
+        {
+            string reason = mark.WasRejected ? " An instance rejected that change." : "";
+            call.Output.Warning(Invariant($"Revision {mark.By} undid a change that this command stores again.{reason}"));
+            if (mark.WasRejected && !isDryRun && RolloutReview.MayAsk(call))
+                await call.ConfirmAsync("Store it anyway?", cancellationToken);
+        }
+
+        return isDryRun ? await PreviewAsync(call, store, plan, cancellationToken) : await CommitAsync(call, store, plan, cancellationToken);
+    }
+
     /// <summary>Runs the checks of a commit, and prints the keys that it would change.</summary>
     protected static async Task<int> PreviewAsync(Invocation call, SettingStore store, ConfigurationPlan plan, CancellationToken cancellationToken)
     {

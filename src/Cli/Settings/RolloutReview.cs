@@ -12,6 +12,11 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
     /// <summary>Whether <c>--wait</c> fails for a changed key that no instance uses.</summary>
     public bool RequiresEffect { get; init; }
 
+    /// <summary>Whether the command may ask a question that a script must be able to ignore.</summary>
+    public static bool MayAsk(Invocation call) => !call.Json
+        && !(call.Parsed.CommandResult.Command is CliCommand { Yes: { } yes } && call.Get(yes))
+        && call.Terminal is { IsInputTerminal: true, IsOutputTerminal: true, IsErrorTerminal: true };
+
     public async Task DescribeAsync(CancellationToken cancellationToken)
     {
         try
@@ -142,8 +147,7 @@ internal sealed class RolloutReview(Invocation call, SettingStore store, Configu
 
     private async Task<bool> OfferUndoAsync(string consequence, CancellationToken cancellationToken)
     {
-        bool wantsNoQuestions = call.Json || (call.Parsed.CommandResult.Command is CliCommand { Yes: { } yes } && call.Get(yes));
-        if (wantsNoQuestions || call.Terminal is not { IsInputTerminal: true, IsOutputTerminal: true, IsErrorTerminal: true })
+        if (!MayAsk(call))
             return false;
 
         call.Output.Prompt($"{consequence} Undo the change? [y/N] ");

@@ -26,7 +26,7 @@ internal sealed class HistoryViews(ICoordinationClient client, ApplicationScans 
             shown = await ConfigurationTarget.OfPageAsync(client, nested.FirstOrDefault(page), user: "", cancellationToken);
         ZnodePath root = shown?.Writer.Root ?? page;
         IReadOnlyList<ConfigurationRevision> revisions = shown is null ? [] : await shown.Writer.GetHistoryAsync(cancellationToken);
-        Dictionary<long, ConfigurationRevision> undone = UndoneRevisions.Find(revisions);
+        Dictionary<long, UndoMark> undone = UndoneRevisions.Find(revisions);
         return new()
         {
             ["path"] = root.Value,
@@ -41,8 +41,8 @@ internal sealed class HistoryViews(ICoordinationClient client, ApplicationScans 
                 ["message"] = revision.Message,
                 ["keys"] = ViewJson.List(revision.Keys.Select(static key => (JsonNode)ViewJson.Clip(key))),
                 ["keyCount"] = revision.KeyCount,
-                ["undoneBy"] = undone.GetValueOrDefault(revision.Number)?.Number,
-                ["isRejected"] = undone.GetValueOrDefault(revision.Number)?.Message == UndoneRevisions.AfterRejection,
+                ["undoneBy"] = undone.GetValueOrDefault(revision.Number)?.By,
+                ["isRejected"] = undone.GetValueOrDefault(revision.Number)?.WasRejected == true,
             })),
         };
     }

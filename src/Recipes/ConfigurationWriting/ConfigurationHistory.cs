@@ -63,7 +63,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         steps.Add(new(head.Stat is null ? OpCode.Create : OpCode.SetData, head.Path, state, head.Stat?.Version ?? 0, acl));
 
         string[] keys = [.. commit.Changes.Take(ListedKeys).Select(static change => InstanceReport.Clean(change.Key))];
-        var entry = new HistoryEntry(Guid.NewGuid(), followsGap, author, message, keys, commit.Changes.Count);
+        var entry = new HistoryEntry(Guid.NewGuid(), followsGap, author, message, keys, commit.Changes.Count, Undo: commit.Plan.Undo);
         ZnodePath path = head.PathOf(number);
         steps.Add(new(OpCode.Create, path, JsonSerializer.SerializeToUtf8Bytes(entry, HistoryJson.Default.HistoryEntry), Acl: acl));
 
@@ -119,6 +119,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
                 Message = entry.Message,
                 Keys = entry.Keys,
                 KeyCount = entry.KeyCount,
+                Undo = entry.Undo,
             });
             if (entry.FollowsGap)
                 revisions.Add(new() { Number = number--, Kind = ConfigurationRevisionKind.Gap });

@@ -76,6 +76,9 @@ public sealed class ConfigurationPlan
     /// <summary>The history message to use if the caller has none.</summary>
     internal string? DefaultMessage { get; set; }
 
+    /// <summary>What the plan undoes, for the history.</summary>
+    internal HistoryUndo? Undo { get; set; }
+
     /// <summary>A warning about the caller's input, or null.</summary>
     internal string? Warning { get; set; }
 

@@ -39,4 +39,7 @@ public sealed record ConfigurationRevision
 
     /// <summary>Gets the number of keys that changed.</summary>
     public int KeyCount { get; init; }
+
+    /// <summary>What the change undid, if its writer recorded that.</summary>
+    internal HistoryUndo? Undo { get; init; }
 }

@@ -201,7 +201,10 @@ public sealed class ConfigurationWriter : IConfigurationWriter
     /// <exception cref="CoordinationException">
     /// The change failed. The code is <see cref="ErrorCode.BadVersion"/> if one of its znodes or list elements has changed since.
     /// </exception>
-    public Task<ConfigurationCommit> UndoAsync(ConfigurationCommit commit, string? message = null, CancellationToken cancellationToken = default)
+    public Task<ConfigurationCommit> UndoAsync(ConfigurationCommit commit, string? message = null, CancellationToken cancellationToken = default) =>
+        CommitUndoAsync(commit, message, wasRejected: false, cancellationToken);
+
+    internal Task<ConfigurationCommit> CommitUndoAsync(ConfigurationCommit commit, string? message, bool wasRejected, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(commit);
         if (commit.Plan.Before.Source != _source)
@@ -217,9 +220,13 @@ public sealed class ConfigurationWriter : IConfigurationWriter
                         throw ConfigurationTransaction.Failure(ErrorCode.BadVersion, step.Path);
                 }
 
-                return commit.Replaced.Count == 0
+                ConfigurationPlan plan = commit.Replaced.Count == 0
                     ? new(stored)
                     : ListElements.PlanUndo(stored, commit.Replaced, commit.Plan.After, static _ => false);
+
+                // A change that is not in the history is the gap after the revision that it was based on.
+                plan.Undo = new(commit.Revision ?? commit.Plan.Before.Head.State?.Revision + 1 ?? 0, WasRejected: wasRejected);
+                return plan;
             },
             message,
             cancellationToken);
@@ -270,6 +277,7 @@ public sealed class ConfigurationWriter : IConfigurationWriter
         ConfigurationPlan plan = contents.Count == 0 ? new(stored) : stored.PlanZnodes(contents);
         (plan.Revision, plan.CrossesGap, plan.UndoneChangeCount) = (revision, crossesGap, changes.Length);
         plan.DefaultMessage = Invariant($"{UndoneRevisions.RollBack}{revision}");
+        plan.Undo = new(revision + 1, IsRollback: true);
         return plan;
     }
 

@@ -23,8 +23,13 @@ internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount,
 /// <param name="FollowsGap">Whether the previous revision number represents a gap: writes that the history does not record.</param>
 /// <param name="Keys">The first keys that changed.</param>
 /// <param name="Origin">When the revision was committed, if it has been moved since.</param>
+/// <param name="Undo">What the revision undid. Versions before 0.12.0 neither write nor read it.</param>
 internal sealed record HistoryEntry(
-    Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount, HistoryOrigin? Origin = null);
+    Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount, HistoryOrigin? Origin = null, HistoryUndo? Undo = null);
+
+/// <param name="First">The revision that was undone. A rollback also undid all later ones.</param>
+/// <param name="WasRejected">Whether the reason was an instance's rejection.</param>
+internal sealed record HistoryUndo(long First, bool IsRollback = false, bool WasRejected = false);
 
 /// <summary>The ctime and czxid of a revision's first znode.</summary>
 internal sealed record HistoryOrigin(long Time, long Zxid);

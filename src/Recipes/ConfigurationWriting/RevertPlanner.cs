@@ -39,6 +39,7 @@ internal sealed class RevertPlanner(ConfigurationHistory history, StoredConfigur
             throw Conflict(rival, Invariant($"was set after revision {change.Number}, and has a key that the revert would restore"));
 
         plan.DefaultMessage = Invariant($"{UndoneRevisions.Revert}{change.Number}");
+        plan.Undo = new(change.Number);
         return plan;
 
         // The root holds a JSON document, and its children are not part of it.

@@ -33,6 +33,37 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
         (await RunAsync("rollback", "3")).Expect(ExitCodes.NotFound, "revisions 0 to 2");
     }
 
+    [Theory]
+    [InlineData("revert", "2")]
+    [InlineData("rollback", "1")]
+    public async Task An_undo_with_its_own_message_marks_the_revision_and_a_return_to_it_warns(string undo, string revision)
+    {
+        await ConfigAsync("set", "A", "1");
+        await ConfigAsync("set", "A", "2");
+        Assert.DoesNotContain("undid", (await ConfigAsync(undo, revision, "-m", "Ticket 7")).Error, StringComparison.Ordinal);
+
+        Assert.Equal(["2 by 3"], await UndoneAsync());
+        Assert.EndsWith("(undone by revision 3)", (await ConfigAsync("history", "A")).Lines[2], StringComparison.Ordinal);
+        (await ConfigAsync("revert", "3", "--dry-run")).Expect(ExitCodes.Success, "Revision 3 undid");
+        _tool.IsTerminal = true;
+        (await ConfigAsync("rollback", "2")).Expect(ExitCodes.Success, "Revision 3 undid");
+        Assert.DoesNotContain("undid", (await ConfigAsync("rollback", "1")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_undo_by_a_program_marks_only_the_revisions_that_had_the_change()
+    {
+        var writer = new ConfigurationWriter(_tool.Client, "/config");
+        await writer.SetAsync("A", "1");
+        ConfigurationCommit change = await writer.SetAsync("A", "2");
+        await writer.SetAsync("B", "1");
+        Assert.Empty(await UndoneAsync());
+
+        await writer.UndoAsync(change);
+
+        Assert.Equal(["3 by 4", "2 by 4"], await UndoneAsync());
+    }
+
     [Fact]
     public async Task Rollback_past_a_write_by_another_client_requires_the_force_option()
     {
@@ -241,6 +272,13 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     /// <summary>Writes the status report of a simulated application instance that has processed every change of one subtree.</summary>
+    private async Task<string[]> UndoneAsync() =>
+    [
+        .. from revision in (await ConfigAsync("history", "--json")).Json.EnumerateArray()
+           where revision.TryGetProperty("undoneBy", out JsonElement undo) && undo.ValueKind != JsonValueKind.Null
+           select $"{revision.GetProperty("revision")} by {revision.GetProperty("undoneBy")}",
+    ];
+
     private async Task ReportAsync(string application, ConfigurationLayout layout, string subtree, string? rejection = null)
     {
         Dictionary<string, long> zxids = new() { [subtree] = long.MaxValue };

@@ -66,6 +66,26 @@ public sealed class InvalidChangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rollback_to_a_rejected_value_asks_at_a_terminal_and_only_warns_a_script()
+    {
+        Start();
+        (await RunAsync($"set Shop:Vat 21% {Wait}")).Expect(ExitCodes.CheckFailed, Undone);
+        Assert.Contains("(rejected, undone by revision 3)", (await RunAsync("history")).Output, StringComparison.Ordinal);
+
+        _tool.IsTerminal = true;
+        _tool.WithInput("\n");
+        (await RunAsync("rollback 2")).Expect(ExitCodes.Declined, "An instance rejected");
+        (await RunAsync("rollback 2 --dry-run")).Expect(ExitCodes.Success, "An instance rejected");
+        Assert.Contains("Shop:Vat=19", await ValuesAsync(), StringComparison.Ordinal);
+        (await RunAsync("rollback 2 --yes --no-wait")).Expect(ExitCodes.Success, "An instance rejected");
+        Assert.DoesNotContain("An instance rejected", (await RunAsync("rollback 1 --no-wait")).Error, StringComparison.Ordinal);
+
+        _tool.IsTerminal = false;
+        (await RunAsync("rollback 2 --no-wait")).Expect(ExitCodes.Success, "An instance rejected");
+        Assert.Contains("Shop:Vat=21%", await ValuesAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_first_value_is_undone_too_and_a_valid_one_then_succeeds()
     {
         Start(AddMissingRoot);

@@ -65,7 +65,7 @@ internal sealed class ChangeReview
     {
         try
         {
-            Undo = await _writer.UndoAsync(_commit, UndoneRevisions.AfterRejection, CancellationToken.None);
+            Undo = await _writer.CommitUndoAsync(_commit, UndoneRevisions.AfterRejection, wasRejected: true, CancellationToken.None);
         }
         catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)
         {
