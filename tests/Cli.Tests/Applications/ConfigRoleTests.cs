@@ -94,6 +94,81 @@ public sealed class ConfigRoleTests : IAsyncLifetime
         await _server.ExpectAsync($"config set Shop:Limit 2 --application orders {Wait} {AsSam}", ExitCodes.Success, "revision 2");
     }
 
+    [Fact]
+    public async Task An_instance_whose_Spring_contexts_do_not_exist_yet_rejects_the_first_change_after_a_grant()
+    {
+        await using var instance = new OrdersInstance(
+            _server, static source => (source.Layout, source.ApplicationName, source.Optional) = (ConfigurationLayout.SpringCloud, "orders", true));
+
+        CommandResult grant = await _server.SucceedAsync(IssueSam);
+
+        Assert.Single((await _server.SucceedAsync($"ls {Reports} {AsSam}")).Lines);
+        await _server.ExpectAsync($"config set Shop:Limit 101 --application orders {Wait} {AsSam}", ExitCodes.CheckFailed, "The change was undone.");
+        Assert.DoesNotContain("warning", grant.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_first_grant_is_refused_while_an_instance_of_an_earlier_release_reports()
+    {
+        await CreateEarlierReportAsync();
+
+        await _server.ExpectAsync($"{IssueSam} --yes", ExitCodes.Conflict, "orders on web-1");
+
+        Assert.DoesNotContain("sam", (await _server.SucceedAsync("cert list")).Output, StringComparison.Ordinal);
+        await _server.SucceedAsync($"rm {Reports}/earlier --app orders", IssueSam);
+        await CreateEarlierReportAsync();
+        await _server.SucceedAsync("cert issue tom --config --app orders", $"get {Reports}/earlier {AsSam}");
+    }
+
+    [Fact]
+    public async Task Another_change_of_access_keeps_the_report_of_an_earlier_release()
+    {
+        await _server.SucceedAsync(IssueSam, "cert issue ann --read-only", $"rm {Reports} --app orders");
+        await CreateEarlierReportAsync();
+
+        await _server.ExpectAsync("cert revoke ann --yes", ExitCodes.Success, "orders on web-1");
+
+        await _server.SucceedAsync($"get {Reports}/earlier {AsSam}");
+    }
+
+    [Fact]
+    public async Task A_key_with_which_an_editor_locks_out_the_application_is_reported_and_can_be_repaired()
+    {
+        await _server.SucceedAsync("config set Shop:Limit 1 --app orders", IssueSam);
+        await using var instance = new OrdersInstance(_server);
+        await _server.SucceedAsync($"create /config/Shared a --acl x509:CN=sam:cdrwa,x509:CN=orders:r {AsSam}");
+        Assert.Empty(await FindAsync("unreadable-key"));
+
+        await _server.SucceedAsync($"rm /config/Shop/Limit {AsSam}", $"create /config/Shop/Limit 7 --acl auth::cdrwa {AsSam}");
+
+        Assert.Contains("/apps/orders/config/Shop/Limit", Assert.Single(await FindAsync("unreadable-key")), StringComparison.Ordinal);
+        Assert.Equal("7", (await _server.SucceedAsync("config get Shop:Limit --app orders")).Output);
+        await _server.SucceedAsync("acl set /apps/orders/config/Shop/Limit world:anyone:cdrwa", $"config set Shop:Limit 2 {Wait} {AsSam}");
+        Assert.Empty(await FindAsync("unreadable-key"));
+        Assert.Equal(2, instance.Limit);
+    }
+
+    [Fact]
+    public async Task Doctor_names_a_copied_ACL_that_missed_a_change_until_the_grant_is_repeated()
+    {
+        _server.IssueByHand("CN=guest", "guest.pem");
+        const string Owners = "x509:CN=admin:cdrwa,x509:CN=orders:cdrwa";
+        await _server.SucceedAsync(IssueSam, "create /secrets --acl x509:CN=orders:cdrwa --app orders", "cert issue tom --config --app orders --root /secrets");
+        Assert.Empty(await FindAsync("copied-acl"));
+
+        foreach (string acl in (string[])[$"{Owners},x509:CN=guest:r", Owners])
+        {
+            await _server.SucceedAsync($"acl set / {acl} {AsOrders}");
+            Assert.Contains(await FindAsync("copied-acl"), static finding => finding.Contains("/apps/orders/config ", StringComparison.Ordinal)
+                && finding.Contains("x509:CN=guest", StringComparison.Ordinal));
+
+            await _server.SucceedAsync(IssueSam);
+            Assert.Empty(await FindAsync("copied-acl"));
+        }
+
+        await _server.DenyAsync("ls /apps/orders/config --tls-cert guest.pem");
+    }
+
     [Theory]
     [InlineData("keys")]
     [InlineData("json")]
@@ -229,7 +304,7 @@ public sealed class ConfigRoleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_grant_that_is_too_wide_is_refused_and_one_that_misses_a_key_warns()
+    public async Task A_grant_that_is_too_wide_is_refused_and_one_that_misses_a_key_needs_a_confirmation()
     {
         await _server.ExpectAsync("cert issue sam --config", ExitCodes.Usage, "needs --app");
         await _server.ExpectAsync("cert issue sam --full --app orders --root /config", ExitCodes.Usage, "only with --config");
@@ -238,7 +313,10 @@ public sealed class ConfigRoleTests : IAsyncLifetime
 
         await _server.SucceedAsync("config set Password a --app orders", "acl set /config/Password x509:CN=orders:r --app orders");
         await _server.ExpectAsync($"{IssueSam} --root /config/Limits", ExitCodes.Usage, "is a section");
-        await _server.ExpectAsync(IssueSam, ExitCodes.Success, "may not read /apps/orders/config/Password");
+        await _server.ExpectAsync(IssueSam, ExitCodes.Declined, "can delete such a key");
+        await _server.ExpectAsync($"{IssueSam} --yes", ExitCodes.Success, "may not read /apps/orders/config/Password");
+
+        await _server.SucceedAsync("acl set /config/Password x509:CN=orders:r,x509:CN=sam:rw --app orders", IssueSam);
     }
 
     [Fact]
@@ -257,6 +335,17 @@ public sealed class ConfigRoleTests : IAsyncLifetime
 
         await _server.SucceedAsync($"{IssueSam} --yes", $"config rollback 3 {AsSam}");
     }
+
+    private async Task<string[]> FindAsync(string check) =>
+    [
+        .. from finding in (await _server.RunAsync("doctor --json")).Json.GetProperty("findings").EnumerateArray()
+           where finding.GetProperty("check").ValueEquals(check)
+           select finding.ToString(),
+    ];
+
+    /// <summary>Stores a report with the properties that release 0.11.0 requires.</summary>
+    private Task<CommandResult> CreateEarlierReportAsync() => _server.SucceedAsync(
+        $$$"""create -p {{{Reports}}}/earlier {"application":"orders","host":"web-1","processId":7,"layout":0,"zxids":{"/":0}} --app orders""");
 
     private Task WaitForReportAsync() => Eventually.HoldsAsync(
         async () => (await _server.RunAsync($"config status {AsSam}")).ExitCode == ExitCodes.Success, static () => "The editor sees no instance.");

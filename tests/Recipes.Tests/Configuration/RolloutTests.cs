@@ -195,6 +195,41 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
+    public async Task An_instance_writes_its_report_again_each_time_that_it_is_deleted()
+    {
+        await WriteAsync("/config/a", "1");
+        using IHost host = BuildHost();
+        ZnodePath report = $"{Reports}/{Assert.Single(await RecipeFixture.ChildrenAsync(Writer, Reports))}";
+
+        for (int round = 0; round < 2; round++)
+        {
+            await Writer.BeginTransaction().Delete(report).Delete(Reports).CommitAsync();
+            await RecipeFixture.UntilAsync(async () => await Writer.ExistsAsync(report) is not null, "the report is back");
+        }
+
+        Assert.Equal(RolloutState.Applied, (await SettledAsync()).State);
+    }
+
+    [Fact]
+    public async Task A_deleted_report_does_not_bring_back_a_deleted_configuration_root()
+    {
+        await WriteAsync("/shop/a", "1");
+        var time = new ObservedTimeProvider();
+        TimeSpan delay = TimeSpan.FromMinutes(1);
+        using IHost host = NewBuilder(
+            $"{Server.ConnectionString}/shop", "/", configure: source => (source.Dependencies.Time, source.ReloadDelay) = (time, delay)).Build();
+        ZnodePath reports = "/shop/:config-status/%2F";
+        ZnodePath report = reports / Assert.Single(await RecipeFixture.ChildrenAsync(Writer, reports.Value));
+        await time.AdvanceToTimerAsync(StatusReporter.Interval);
+
+        await Writer.BeginTransaction().Delete(report).Delete(reports).Delete(reports.Parent).Delete("/shop/a").Delete("/shop").CommitAsync();
+
+        // The reporter pauses after each request, and the source has not reloaded yet.
+        await time.AdvanceToTimerAsync(StatusReporter.Interval);
+        Assert.Null(await Writer.ExistsAsync("/shop"));
+    }
+
+    [Fact]
     public async Task Source_that_may_not_write_its_status_logs_one_warning_and_keeps_reloading()
     {
         await WriteAsync("/config/a", "0");

@@ -15,6 +15,7 @@ internal static class AccessChecks
         Invocation call, ICoordinationClient client, ApplicationSurvey registry, FolderOptions folder, CancellationToken cancellationToken) =>
     [
         .. await EmptySubjectsAsync(client, registry, cancellationToken),
+        .. await DelegationChecks.RunAsync(client, cancellationToken),
         .. await UndoneRevocationsAsync(call, client, folder, cancellationToken),
     ];
 

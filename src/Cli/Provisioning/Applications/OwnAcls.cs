@@ -31,8 +31,18 @@ internal sealed class OwnAcls(IEnumerable<WalkedZnode> tree)
                where !RolloutPaths.IsReserved(znode.Path) && !GrantedTo([identity], znode.Acl).HasFlag(Permissions.Read)
                select znode.Path.Value,
         ];
-        return paths is [] ? null : $"The 'config' commands need the whole root, but {identity} may not read {ZnodeOptions.Some(paths)}. Add it {Remedy}";
+        return paths is [] ? null : $"The 'config' commands need the whole root, but {identity} may not read {ZnodeOptions.Some(paths)}. "
+            + $"An editor can delete such a key, and create it again without its ACL. Move secrets to another root, or add the identity {Remedy}";
     }
+
+    /// <summary>Returns the keys that none of the identities may read. It skips an ACL that may admit them by a login or an address.</summary>
+    public string[] FindUnreadable(IReadOnlyList<string> identities) =>
+    [
+        .. from znode in _znodes
+           where !RolloutPaths.IsReserved(znode.Path) && !GrantedTo(identities, znode.Acl).HasFlag(Permissions.Read)
+           where znode.Acl.All(static entry => AclEditor.IsWorld(entry) || Identity.IsCertificate(Identity.Of(entry)))
+           select znode.Path.Value,
+    ];
 
     /// <summary>An application does not need its old values and reports. It needs a kept ACL, which the next value of that key gets.</summary>
     private static bool IsRecord(ZnodePath path) => RolloutPaths.IsReserved(path) && !KeptAclPaths.Contains(path);

@@ -34,7 +34,13 @@ internal sealed class PersonAccess(Administration admin, Person person)
 
         if (DelegatedRoot.Of(person, admin.Roster) is { } root)
         {
-            string?[] ofRoot = [await PlanRootAsync(root.Path, cancellationToken), await DescribeOtherDataAsync(root, cancellationToken)];
+            string?[] ofRoot =
+            [
+                await PlanRootAsync(root.Path, cancellationToken),
+                await DescribeOtherDataAsync(root, cancellationToken),
+                new OwnAcls(await DelegatedRoots.ReadTreeAsync(admin, root.Path, cancellationToken)).DescribeHidden(person.Identity),
+            ];
+            await new ReportDirectory(admin, root).RequireReplaceableAsync(cancellationToken);
             consequences.AddRange(ofRoot.OfType<string>());
         }
 
@@ -113,19 +119,14 @@ internal sealed class PersonAccess(Administration admin, Person person)
             : $"'{person.Name}' can also read and change the other roots or recipes under {root.Path}: {Quantities.Some([.. others.Select(static path => path.Value)])}.";
     }
 
-    /// <summary>Creates a missing configuration root, because its editor may not. It also warns about keys that the grant does not reach.</summary>
+    /// <summary>Creates a missing configuration root, because its editor may not.</summary>
     private async Task PrepareRootAsync(ZnodePath root, CancellationToken cancellationToken)
     {
-        List<WalkedZnode> tree = await DelegatedRoots.ReadTreeAsync(admin, root, cancellationToken);
-        if (tree is [])
-        {
-            await admin.Client.CreateAsync(root, default, new() { CreateParents = true, PersistentParents = true }, cancellationToken);
-            admin.Output.Note($"Created {root}, which did not exist.");
-        }
-        else if (new OwnAcls(tree).DescribeHidden(person.Identity) is { } warning)
-        {
-            admin.Output.Warning(warning);
-        }
+        if (await admin.Client.ExistsAsync(root, cancellationToken) is not null)
+            return;
+
+        await admin.Client.CreateAsync(root, default, new() { CreateParents = true, PersistentParents = true }, cancellationToken);
+        admin.Output.Note($"Created {root}, which did not exist.");
     }
 
     /// <summary>Finds the present and past roots. Their ACLs name an administrator, unlike those that other programs have in an adopted <c>/apps</c>.</summary>

@@ -53,6 +53,9 @@ internal sealed record InstanceReport(
     /// <summary>Whether some notes did not fit into the report.</summary>
     public bool OmitsNotes { get; init; }
 
+    /// <summary>Whether the instance writes this report again if it is deleted. Versions before 0.12.0 do not.</summary>
+    public bool IsSelfRestoring { get; init; }
+
     /// <inheritdoc cref="PrintableText.Clean"/>
     public static string Clean(string text) => PrintableText.Clean(text);
 
@@ -104,6 +107,7 @@ internal sealed record InstanceReport(
         json.WriteEndObject();
         json.WriteString("rejection", Rejection is null ? null : Clean(Rejection));
         json.WriteBoolean("readFailed", ReadFailed);
+        json.WriteBoolean("isSelfRestoring", true);
         WriteList("warnings", Clean(Warnings), warning => JsonSerializer.Serialize(json, warning, InstanceReportJson.Default.ConfigurationWarning));
         WriteList("notChecked", Clean(NotChecked), json.WriteStringValue);
         WriteList("checked", CleanChecked(Checked), json.WriteStringValue);

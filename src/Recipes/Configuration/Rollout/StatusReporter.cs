@@ -12,6 +12,8 @@ internal sealed class StatusReporter(
     /// <summary>The minimum time between two writes, so that a burst of changes causes one report.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
+    private const long Deleted = -1;
+
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
 
     private readonly ZnodePath _path = RolloutPaths.Of(RolloutPaths.Status, source.Root) / Guid.NewGuid().ToString("N");
@@ -24,6 +26,9 @@ internal sealed class StatusReporter(
 
     /// <summary>The session that owns the znode, or 0.</summary>
     private long _owner;
+
+    /// <summary>The czxid of the znode whose deletion is watched, or 0, or <see cref="Deleted"/> if the report must be written again.</summary>
+    private long _watched;
     private bool _hasWarned;
 
     /// <summary>
@@ -89,6 +94,9 @@ internal sealed class StatusReporter(
             report = await AwaitDeliveryAsync(stop);
 
         long session = client.Session.Id;
+        bool isDeleted = Interlocked.CompareExchange(ref _watched, 0, Deleted) == Deleted;
+        if (isDeleted)
+            _sent = ([], 0);
         if (report?.ToJson() is not { } data || (session == _sent.Session && data.AsSpan().SequenceEqual(_sent.Data)))
             return false;
 
@@ -96,8 +104,17 @@ internal sealed class StatusReporter(
         _sent = ([], 0);
         try
         {
-            await WriteAsync(data, stop);
+            // The source may not have seen yet that its chroot is gone. A write would create it again, as an empty configuration.
+            if (isDeleted && await WouldRecreateRootAsync(stop))
+            {
+                _watched = Deleted;
+                return true;
+            }
+
+            long czxid = await WriteAsync(data, stop);
             _sent = (data, _owner);
+            if (Interlocked.Exchange(ref _watched, czxid) != czxid)
+                _ = WatchAsync(czxid, stop);
         }
         catch (CoordinationException e) when (IsTransient(e))
         {
@@ -129,16 +146,40 @@ internal sealed class StatusReporter(
         return report;
     }
 
-    private async Task WriteAsync(byte[] data, CancellationToken stop)
+    /// <summary>The client presents a missing chroot as a znode with czxid 0.</summary>
+    private async Task<bool> WouldRecreateRootAsync(CancellationToken stop) =>
+        source.Root.IsRoot && !client.WithoutChroot().Chroot.IsRoot && await client.ExistsAsync(source.Root, stop) is null or { Czxid: 0 };
+
+    /// <summary>A writer does not wait for an instance without a report, and would miss its rejection.</summary>
+    private async Task WatchAsync(long czxid, CancellationToken stop)
+    {
+        try
+        {
+            await client.WaitUntilDeletedAsync(_path, stop);
+        }
+        catch (Exception e)
+        {
+            // After a transient error, the next write starts a new watch. Any other error would repeat.
+            if (e is not CoordinationException error || !IsTransient(error))
+                return;
+        }
+
+        if (Interlocked.CompareExchange(ref _watched, Deleted, czxid) == czxid)
+            Wake();
+    }
+
+    /// <returns>The znode's czxid.</returns>
+    private async Task<long> WriteAsync(byte[] data, CancellationToken stop)
     {
         while (true)
         {
             try
             {
-                _owner = _owner != 0 && _owner == client.Session.Id
-                    ? (await client.SetAsync(_path, data, expectedVersion: null, stop)).EphemeralOwner
-                    : (await client.CreateAsync(_path, data, Ephemeral, stop)).Stat.EphemeralOwner;
-                return;
+                ZnodeStat stat = _owner != 0 && _owner == client.Session.Id
+                    ? await client.SetAsync(_path, data, expectedVersion: null, stop)
+                    : (await client.CreateAsync(_path, data, Ephemeral, stop)).Stat;
+                _owner = stat.EphemeralOwner;
+                return stat.Czxid;
             }
             catch (ZnodeNotFoundException) when (_owner != 0)
             {

@@ -1,3 +1,4 @@
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Recipes;
 
@@ -19,6 +20,9 @@ internal sealed class CopiedAcl(IReadOnlyList<Acl>? current, IReadOnlyList<Acl> 
 
     public IReadOnlyList<Acl> Wanted => Update(current ?? Acl.Open);
 
+    /// <summary>The identities whose permissions an update would change.</summary>
+    public string[] Outdated => current is null ? [] : [.. current.Except(Wanted).Concat(Wanted.Except(current)).Select(Identity.Of).Distinct(StringComparer.Ordinal)];
+
     /// <summary>The record to store before the update, with which the next command can finish an interrupted one.</summary>
     public AclCopy? RecordBefore => current is null || AclTree.IsOpen(current) || !Follows ? RecordAfter : lastCopy;
 
@@ -26,9 +30,9 @@ internal sealed class CopiedAcl(IReadOnlyList<Acl>? current, IReadOnlyList<Acl> 
 
     private IReadOnlyList<Acl> Copy => editors is [] ? Acl.Open : AclEditor.Merge([.. inherited, .. editors]);
 
-    public static async Task<CopiedAcl> ReadAsync(Administration admin, ZnodePath path, Acl[] editors, AclCopy? lastCopy, CancellationToken cancellationToken)
+    public static async Task<CopiedAcl> ReadAsync(ICoordinationClient client, ZnodePath path, Acl[] editors, AclCopy? lastCopy, CancellationToken cancellationToken)
     {
-        var tree = new AclTree(admin.Client);
+        var tree = new AclTree(client);
         return new(await tree.GetStoredAsync(path, cancellationToken), (await tree.FindAsync(path.Parent, cancellationToken)).Entries, editors, lastCopy);
     }
 

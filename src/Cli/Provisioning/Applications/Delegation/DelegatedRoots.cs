@@ -31,16 +31,8 @@ internal static class DelegatedRoots
     {
         (ICoordinationClient server, ZnodePath chroot) = client.WithoutChroot();
         ZnodePath path = ApplicationMap.Join(chroot, changed[0]);
-        try
-        {
-            if (!(await ReadAsync(server, cancellationToken)).Exists(root => root.Path.IsAtOrBelow(path) || root.Reports.IsAtOrBelow(path)))
-                return;
-        }
-        catch (AccessDeniedException)
-        {
-            // Applications and confined people may not read the list.
+        if (!(await TryReadAsync(server, cancellationToken)).Exists(root => root.Path.IsAtOrBelow(path) || root.Reports.IsAtOrBelow(path)))
             return;
-        }
 
         if (!await Administration.IsSuperuserAsync(client, cancellationToken))
         {
@@ -50,6 +42,19 @@ internal static class DelegatedRoots
 
         await using Administration admin = await Administration.BeginAsync(call, cancellationToken);
         await UpdateAsync(admin, [.. changed.Select(each => ApplicationMap.Join(chroot, each))], cancellationToken);
+    }
+
+    /// <summary>Returns no roots for an application or a confined person, which may not read the list.</summary>
+    public static async Task<List<DelegatedRoot>> TryReadAsync(ICoordinationClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(client, cancellationToken);
+        }
+        catch (AccessDeniedException)
+        {
+            return [];
+        }
     }
 
     /// <param name="chosen">The znodes whose ACL an operator has just set. It is no copy, even if it equals one.</param>
@@ -72,7 +77,8 @@ internal static class DelegatedRoots
 
         async Task<CopiedAcl> ReadAclAsync(DelegatedRoot root, ZnodePath path, AclCopy? lastCopy)
         {
-            CopiedAcl acl = await CopiedAcl.ReadAsync(admin, path, root.GrantEditors(admin.Roster, path), chosen.Contains(path) ? null : lastCopy, cancellationToken);
+            Acl[] editors = root.GrantEditors(admin.Roster, path);
+            CopiedAcl acl = await CopiedAcl.ReadAsync(admin.Client, path, editors, chosen.Contains(path) ? null : lastCopy, cancellationToken);
             if (lastCopy is not null && !acl.Follows)
             {
                 admin.Output.Warning(
