@@ -15,6 +15,7 @@ using Coordination.Bench.Hosts;
 using Coordination.Bench.Locks;
 using Coordination.Bench.Partitions;
 using Coordination.Bench.Partitions.Faults;
+using Coordination.Bench.Requests;
 using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
 using Coordination.Bench.Tls;
@@ -27,6 +28,12 @@ if (args is [SdkApplication.Verb, .. var settings])
 if (args is [FaultApplication.Verb, var sdk, var fault, .. var connection])
 {
     await FaultApplication.RunAsync(sdk, fault, connection);
+    return 0;
+}
+
+if (args is [LockedApplication.Verb, var kind, var release, .. var hostSettings])
+{
+    await LockedApplication.RunAsync(kind, release, hostSettings);
     return 0;
 }
 
@@ -57,6 +64,7 @@ var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks
     ClientCommand.Create(),
     LocksCommand.Create(),
     RushCommand.Create(),
+    RequestsCommand.Create(),
     PartitionsCommand.Create(),
     PartitionFaultsCommand.Create(),
     CacheCommand.Create(),

@@ -21,13 +21,14 @@ internal sealed class SdkBuild
 
     public bool IsCurrent => _release is null;
 
-    public static Option<string?> BesideOption()
+    /// <param name="project">The integration that the command needs from the release.</param>
+    public static Option<string?> BesideOption(string project = "Caching")
     {
         var option = new Option<string?>("--beside") { Description = "Also measure this release of the SDK, such as 0.11.0." };
         option.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), "Coordination.Caching.dll")))
-                result.AddError($"Release {release} is not built. To build the latest one, run eng/build-release.sh Caching.");
+            if (result.GetValueOrDefault<string?>() is { } release && !File.Exists(Path.Combine(FolderOf(release), project, $"Coordination.{project}.dll")))
+                result.AddError($"Release {release} is not built. To build the latest one, run eng/build-release.sh {project}.");
         });
         return option;
     }
@@ -45,13 +46,15 @@ internal sealed class SdkBuild
     public T Bind<T>(T method)
         where T : Delegate => ((MethodInfo)_benchmark.ManifestModule.ResolveMethod(method.Method.MetadataToken)!).CreateDelegate<T>();
 
-    // The cache integration's folder also has the libraries that it is built on.
-    private static string FolderOf(string release) => Path.Combine(KnownServers.RepositoryRoot(), "artifacts", "release", release, "Caching");
+    private static string FolderOf(string release) => Path.Combine(KnownServers.RepositoryRoot(), "artifacts", "release", release);
 
     private sealed class ReleaseContext(string folder) : AssemblyLoadContext
     {
+        // An integration's folder also has the libraries that it is built on.
+        private static readonly string[] Projects = ["Caching", "AspNetCore"];
+
         protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name!.StartsWith("Coordination.", StringComparison.Ordinal)
-            ? LoadFromAssemblyPath(Path.Combine(folder, $"{assemblyName.Name}.dll"))
+            ? LoadFromAssemblyPath(Projects.Select(project => Path.Combine(folder, project, $"{assemblyName.Name}.dll")).First(File.Exists))
             : null;
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ActionLockFilter(ParameterInfo[] parameters) : IAsyncResou
             parameter => context.ActionArguments.TryGetValue(parameter.Name!, out object? value) ? value
                 : parameter.HasDefaultValue ? parameter.DefaultValue : null);
         RequestLocks locks = RequestLocks.Of(context.HttpContext);
-        if (await locks.AcquireAsync(context.HttpContext, [.. _names.Select(name => name(arguments))]) is { } rejection)
+        if (await locks.AcquireAsync(context.HttpContext, LockTemplate.Fill(_names, arguments)) is { } rejection)
         {
             context.Result = new ObjectResult(rejection.ProblemDetails) { StatusCode = rejection.StatusCode };
             return;

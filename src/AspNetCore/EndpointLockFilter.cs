@@ -49,7 +49,7 @@ internal sealed class EndpointLockFilter
                 return TypedResults.Empty;
 
             RequestLocks locks = RequestLocks.Of(context);
-            if (await locks.AcquireAsync(context, Array.ConvertAll(names, name => name(invocation.Arguments))) is { } rejection)
+            if (await locks.AcquireAsync(context, LockTemplate.Fill(names, invocation.Arguments)) is { } rejection)
                 return rejection;
 
             foreach (int position in tokens)

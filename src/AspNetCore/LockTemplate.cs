@@ -1,5 +1,6 @@
+using System.Globalization;
 using System.Reflection;
-using System.Text;
+using System.Runtime.CompilerServices;
 using Coordination.Recipes;
 
 namespace Coordination.AspNetCore;
@@ -39,6 +40,15 @@ internal sealed class LockTemplate
 
     public TimeSpan? MaximumHoldTime { get; }
 
+    /// <summary>Calls the results of <see cref="Bind"/>.</summary>
+    public static RequiredLock[] Fill(IReadOnlyList<Func<IList<object?>, RequiredLock>> names, IList<object?> arguments)
+    {
+        var required = new RequiredLock[names.Count];
+        for (int i = 0; i < required.Length; i++)
+            required[i] = names[i](arguments);
+        return required;
+    }
+
     /// <summary>Finds a parameter of the handler for each placeholder.</summary>
     /// <returns>A function that builds the lock name from the handler's arguments.</returns>
     /// <exception cref="InvalidOperationException">A placeholder matches no parameter of a supported type.</exception>
@@ -49,15 +59,17 @@ internal sealed class LockTemplate
             [.. _parts.Where(static (_, index) => index % 2 == 1).Select(name => Placeholder.Find(name, handler, subject))];
         return arguments =>
         {
-            var name = new StringBuilder(_parts[0]);
+            var name = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[256]);
+            name.AppendLiteral(_parts[0]);
             for (int i = 0; i < placeholders.Length; i++)
             {
                 if (placeholders[i].Format(arguments) is not { } value)
                     return new("", this, InvalidPlaceholder: _parts[(2 * i) + 1]);
-                name.Append(value).Append(_parts[(2 * i) + 2]);
+                name.AppendLiteral(value);
+                name.AppendLiteral(_parts[(2 * i) + 2]);
             }
 
-            return new(name.ToString(), this);
+            return new(name.ToStringAndClear(), this);
         };
     }
 }

@@ -12,8 +12,8 @@ namespace Coordination.AspNetCore;
 /// </summary>
 internal sealed class RequestLocks : IRequestLocks
 {
-    private readonly Dictionary<string, IDistributedLockHandle> _held = [];
-    private readonly Stack<IDisposable> _links = [];
+    private (string Name, IDistributedLockHandle Handle)[] _held = [];
+    private IDisposable[] _links = [];
 
     /// <summary>The source of the <c>RequestAborted</c> token that parameter binding copies before any lock is acquired.</summary>
     private CancellationTokenSource? _bindingSource;
@@ -38,13 +38,22 @@ internal sealed class RequestLocks : IRequestLocks
         }
     }
 
-    public IDistributedLockHandle this[string name] => _held.ContainsKey(name)
+    public IDistributedLockHandle this[string name] => Find(name) is not null
         ? new InjectedHandle(this) { Name = name }
         : throw new InvalidOperationException(OneLine(
-            $"The current request does not hold the lock '{name}'. It holds [{string.Join(", ", _held.Keys)}]. "
+            $"The current request does not hold the lock '{name}'. It holds [{string.Join(", ", _held.Select(static held => held.Name))}]. "
             + "Pass a name from RequireLock with its placeholders filled in, while the handler or its result runs."));
 
-    public IDistributedLockHandle? Find(string name) => _held.GetValueOrDefault(name);
+    public IDistributedLockHandle? Find(string name)
+    {
+        foreach ((string held, IDistributedLockHandle handle) in _held)
+        {
+            if (held == name)
+                return handle;
+        }
+
+        return null;
+    }
 
     public static RequestLocks Of(HttpContext context) =>
         context.RequestServices.GetIfMarked<RequestLocks>() ?? throw PackageSetup.NotRegistered();
@@ -82,7 +91,7 @@ internal sealed class RequestLocks : IRequestLocks
 
     /// <summary>Acquires the locks, and makes the loss of any lock cancel <c>RequestAborted</c>.</summary>
     /// <returns>The response to send instead of running the handler, or null if all locks are held.</returns>
-    public async Task<ProblemHttpResult?> AcquireAsync(HttpContext context, RequiredLock[] required)
+    public async ValueTask<ProblemHttpResult?> AcquireAsync(HttpContext context, RequiredLock[] required)
     {
         if (Array.Find(required, static one => one.InvalidPlaceholder is not null) is { } invalid)
         {
@@ -101,12 +110,12 @@ internal sealed class RequestLocks : IRequestLocks
             RequiredLock[] ordered = required.Length == 1 ? required : [.. required.OrderBy(static one => one.Name, StringComparer.Ordinal)];
             foreach ((string name, LockTemplate template, _) in ordered)
             {
-                if (_held.ContainsKey(name))
+                if (Find(name) is not null)
                     continue;
                 if (await CreateLock(context, name, required).TryAcquireAsync(template.Timeout, context.RequestAborted) is not { } handle)
                     return LockProblem.Busy.Prepare(context.Response, $"The lock '{name}' is in use. Try again later.");
 
-                _held.Add(name, handle);
+                _held = [.. _held, (name, handle)];
                 _scope?.Add(HoldHandle.HoldOf(handle));
                 Link(context, handle);
             }
@@ -124,7 +133,7 @@ internal sealed class RequestLocks : IRequestLocks
         ThrowIfLost();
         if (work is { Kind: LockWorkKind.Request } && _scope is not null)
             _streamWatch ??= new(context.Response, _scope, context.RequestServices.GetCoordinationRecipeClock());
-        Handle = _held[required[^1].Name];
+        Handle = Find(required[^1].Name);
         return null;
     }
 
@@ -177,13 +186,17 @@ internal sealed class RequestLocks : IRequestLocks
 
     private void Link(HttpContext context, IDistributedLockHandle handle)
     {
-        // A mocked handle returns null, because mocking libraries override default interface methods.
+        // The code that cancels HandleLostToken logs the exceptions of this source's callbacks too.
+        CancellationTokenSource source = _bindingSource!;
+        IDisposable? direct = HoldHandle.HoldOf(handle)?.Loss.Link(source);
+        _links = [.. _links, direct ?? handle.HandleLostToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), source)];
+        if (direct is not null && context.RequestAborted == source.Token)
+            return;
+
+        // A filter has replaced the token, or the handle is another library's. A mock returns null, because it overrides default interface methods.
         CancellationTokenSource linked = handle.CreateLinkedTokenSource(context.RequestAborted)
             ?? CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, handle.HandleLostToken);
-        _links.Push(linked);
-
-        // The code that cancels HandleLostToken logs the exceptions of this source's callbacks too.
-        _links.Push(handle.HandleLostToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), _bindingSource));
+        _links = [linked, .. _links];
         context.RequestAborted = linked.Token;
     }
 
@@ -192,10 +205,9 @@ internal sealed class RequestLocks : IRequestLocks
         Handle = null;
         _streamWatch?.Dispose();
         _streamWatch = null;
-        while (_links.TryPop(out IDisposable? link))
-            link.Dispose();
-        Task release = Task.WhenAll(_held.Values.Select(static handle => handle.DisposeAsync().AsTask()));
-        _held.Clear();
-        return release;
+        Array.ForEach(_links, static link => link.Dispose());
+        Task[] releases = Array.ConvertAll(_held, static held => held.Handle.DisposeAsync().AsTask());
+        (_held, _links) = ([], []);
+        return Task.WhenAll(releases);
     }
 }

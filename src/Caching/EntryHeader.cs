@@ -1,4 +1,5 @@
-using System.Globalization;
+using System.Buffers;
+using System.Buffers.Binary;
 
 namespace Coordination.Caching;
 
@@ -29,6 +30,11 @@ internal readonly record struct EntryHeader(ulong ValueId, ulong Generation, lon
     /// <summary>Returns the header as a string, which every cache can store without a serializer of ours.</summary>
     public string Format() => $"{ValueId:x16}{Generation:x16}{KeyZxid:x16}{TagZxid:x16}{FormatTags(Tags)}";
 
-    private static ulong Field(ReadOnlySpan<char> text, int index) =>
-        ulong.Parse(text.Slice(index * Digits, Digits), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
+    private static ulong Field(ReadOnlySpan<char> text, int index)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        return Convert.FromHexString(text.Slice(index * Digits, Digits), bytes, out _, out _) == OperationStatus.Done
+            ? BinaryPrimitives.ReadUInt64BigEndian(bytes)
+            : throw new FormatException("A cached header is not hexadecimal.");
+    }
 }

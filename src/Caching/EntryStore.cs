@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.Logging;
 
@@ -14,11 +15,11 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
     private static readonly HybridCacheEntryOptions[] Levels =
         [new() { Flags = HybridCacheEntryFlags.DisableDistributedCache }, new() { Flags = HybridCacheEntryFlags.DisableLocalCache }];
 
-    public static string HeaderKey(string key, RemovalState removed) => $"{key}@h{removed.Scope:x16}";
+    public static string HeaderKey(string key, RemovalState removed) => WithSuffix(key, 'h', removed.Scope);
 
-    public static string ValueKey(string key, ulong id) => $"{key}@v{id:x16}";
+    public static string ValueKey(string key, ulong id) => WithSuffix(key, 'v', id);
 
-    public static string TagsKey(string key, ulong id) => $"{key}@t{id:x16}";
+    public static string TagsKey(string key, ulong id) => WithSuffix(key, 't', id);
 
     public HybridCacheEntryOptions? AddFlags(HybridCacheEntryOptions? options, HybridCacheEntryFlags flags) => flags == HybridCacheEntryFlags.None
         ? options
@@ -96,6 +97,17 @@ internal sealed partial class EntryStore(HybridCache inner, HybridCacheEntryFlag
         {
             DeleteFailed(logger, e);
         }
+    }
+
+    /// <summary>Appends <c>@</c>, the kind and 16 hexadecimal digits. Every hit needs two keys, and a format string takes much longer.</summary>
+    private static string WithSuffix(string key, char kind, ulong number)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, number);
+        Span<char> suffix = stackalloc char[SuffixLength];
+        (suffix[0], suffix[1]) = ('@', kind);
+        Convert.TryToHexStringLower(bytes, suffix[2..], out _);
+        return string.Concat(key, suffix);
     }
 
     /// <summary>Drops the <c>LocalSize</c> of version 11, which describes the value and must not count again for its header.</summary>
