@@ -107,6 +107,10 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
     private sealed class Builder(ZnodePath path) : SnapshotBuilder<PartitionGroupView>
     {
         private readonly Dictionary<string, ZnodeStat> _stats = new(StringComparer.Ordinal);
+
+        // Sorted, because a view is built after every change.
+        private readonly SortedSet<MemberZxid> _joins = new(MemberZxid.Order);
+        private readonly SortedSet<MemberZxid> _writes = new(MemberZxid.Order);
         private ImmutableDictionary<string, string> _members = [];
         private ImmutableDictionary<string, MemberNotes> _notes = [];
         private Znode? _directory;
@@ -121,13 +125,13 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
             {
                 _members = _members.SetItem(change.Path.Name, PartitionMember.DigestOf(znode));
                 _notes = MemberNotes.Of(znode) is { IsEmpty: false } notes ? _notes.SetItem(change.Path.Name, notes) : _notes.Remove(change.Path.Name);
-                _stats[change.Path.Name] = znode.Stat;
+                Record(change.Path.Name, znode.Stat);
             }
             else
             {
                 _members = _members.Remove(change.Path.Name);
                 _notes = _notes.Remove(change.Path.Name);
-                _stats.Remove(change.Path.Name);
+                Record(change.Path.Name, stat: null);
             }
 
             return true;
@@ -136,10 +140,32 @@ internal sealed record PartitionGroupView(ImmutableDictionary<string, string> Me
         // Keep the current members while disconnected. Even if they are stale, each partition's lock prevents two concurrent owners.
         protected override PartitionGroupView? Build(Freshness freshness) => freshness == Freshness.Suspended ? null : new(_members, Assignment: null, Version: 0)
         {
-            Oldest = _stats.Keys.MinBy(id => _stats[id].Czxid),
-            Announced = _stats.Values.Select(static stat => stat.Mzxid).DefaultIfEmpty().Max(),
+            Oldest = _joins.Min?.Id,
+            Announced = _writes.Max?.Zxid ?? 0,
             Directory = _directory,
             Notes = _notes,
         };
+
+        private void Record(string id, ZnodeStat? stat)
+        {
+            if (_stats.Remove(id, out ZnodeStat old))
+            {
+                _joins.Remove(new(old.Czxid, id));
+                _writes.Remove(new(old.Mzxid, id));
+            }
+
+            if (stat is not { } current)
+                return;
+
+            _stats.Add(id, current);
+            _joins.Add(new(current.Czxid, id));
+            _writes.Add(new(current.Mzxid, id));
+        }
+    }
+
+    private sealed record MemberZxid(long Zxid, string Id)
+    {
+        public static Comparer<MemberZxid> Order { get; } =
+            Comparer<MemberZxid>.Create(static (x, y) => x.Zxid == y.Zxid ? string.CompareOrdinal(x.Id, y.Id) : x.Zxid.CompareTo(y.Zxid));
     }
 }

@@ -19,8 +19,8 @@ internal sealed class ReportBuilder(StoredProvider provider)
         if (keys.Length == 0)
             return;
 
-        _checked = [.. _checked.Except(keys, StringComparer.OrdinalIgnoreCase)];
-        _notChecked = [.. keys.Union(_notChecked.Take(InstanceReport.MaxListed), StringComparer.OrdinalIgnoreCase)];
+        _checked = KeySections.Without(_checked, keys);
+        _notChecked = [.. keys.Distinct(StringComparer.OrdinalIgnoreCase), .. KeySections.Without([.. _notChecked.Take(InstanceReport.MaxListed)], keys)];
     }
 
     /// <summary>Returns the report without its <see cref="SourceFindings"/>, or null if there is nothing to report yet.</summary>
@@ -97,11 +97,23 @@ internal sealed class ReportBuilder(StoredProvider provider)
 
     private void RecordReads(ConfigurationValues values, OptionsAttempt[] successes)
     {
-        string[] read = Array.FindAll(_notChecked, key => successes.Any(run => HasSeen(run, key)));
-        _notChecked = [.. _notChecked.Except(read, StringComparer.OrdinalIgnoreCase)];
+        string[] read = Array.FindAll(_notChecked, IsRead);
+        if (read.Length == 0)
+            return;
+
+        _notChecked = KeySections.Without(_notChecked, read);
         _checked = [.. read.Concat(_checked).Take(InstanceReport.MaxChecked)];
 
-        bool HasSeen(OptionsAttempt run, string key) => run.Reads.Saw(key, values) && !run.Values.Of(provider).Differs(values, key);
+        bool IsRead(string key)
+        {
+            foreach (OptionsAttempt run in successes)
+            {
+                if (run.Reads.Saw(key, values) && !run.Values.Of(provider).Differs(values, key))
+                    return true;
+            }
+
+            return false;
+        }
     }
 
     /// <summary>Returns the zxid since which the keys that options read have had their current values.</summary>

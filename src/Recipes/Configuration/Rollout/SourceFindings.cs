@@ -42,6 +42,6 @@ internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[]
     {
         Warnings = Warnings,
         Notes = report.Notes is null ? null : [.. Notes, .. report.Notes],
-        Checked = [.. report.Checked!.Except(Notes.Where(static note => note.Kind == KeyNoteKind.Overridden).Select(static note => note.Key), StringComparer.OrdinalIgnoreCase)],
+        Checked = KeySections.Without([.. report.Checked!], Notes.Where(static note => note.Kind == KeyNoteKind.Overridden).Select(static note => note.Key)),
     };
 }

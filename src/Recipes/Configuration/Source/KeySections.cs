@@ -14,6 +14,13 @@ internal static class KeySections
 
     public static bool IsIndex(string name) => name.Length > 0 && name.All(char.IsAsciiDigit);
 
+    /// <summary>Unlike <c>Except</c>, it builds a set only of the removed keys, which are usually few.</summary>
+    public static string[] Without(string[] keys, IEnumerable<string> removed)
+    {
+        HashSet<string> set = new(removed, StringComparer.OrdinalIgnoreCase);
+        return keys.Any(set.Contains) ? [.. keys.Where(key => !set.Contains(key))] : keys;
+    }
+
     /// <summary>Returns every section that contains one of the keys.</summary>
     public static HashSet<string> SectionsOf(IEnumerable<string> keys)
     {
