@@ -4,20 +4,24 @@
 #   eng/test-full.sh                              all parts
 #   eng/test-full.sh Browser Kubernetes           some parts: a folder in tests/Slow, or one of the names in "parts" below
 #   eng/test-full.sh --since COMMIT [PART...]     skips the parts that have passed on that commit or a later one
+#   eng/test-full.sh --list                       prints the names of the parts
 #   COORDINATION_PROOF=full eng/test-full.sh      the full counts with new seeds, which takes hours on an idle machine
 #
 # If tests ran, the last line is "tests: N passed, N failed". The exit code is 0 only if every step and test passed and none was skipped.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-parts=(fast jitter swedish dotnet10 dotnet11 site simulator kazoo kazoo-ensemble)
+parts=(fast jitter dotnet10 dotnet11 site kazoo kazoo-ensemble)
 mapfile -t -O ${#parts[@]} parts < <(printf '%s\n' tests/Slow/*/*.Tests.csproj | cut -d/ -f3)
 parts+=(Kubernetes)
 
 since=
 chosen=()
 while [ $# -gt 0 ]; do
-    if [ "$1" = --since ]; then
+    if [ "$1" = --list ]; then
+        printf '%s\n' "${parts[@]}"
+        exit
+    elif [ "$1" = --since ]; then
         since=$(git rev-parse --quiet --verify --end-of-options "${2:-}^{commit}") ||
             { echo "--since needs a commit, but '${2:-}' is not one." >&2; exit 2; }
         shift
@@ -43,7 +47,7 @@ declare -A prepared=()
 # needs_of PART: prints what the part needs, as the names of prepare_ functions. Each part builds its own test project.
 needs_of() {
     case $1 in
-        fast | jitter | swedish | site | simulator | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
+        fast | jitter | site | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
         dotnet10 | dotnet11 | kazoo | kazoo-ensemble) echo peers ;;
         Architecture.Slow.Tests) echo solution released_source ;;
         Browser | Compatibility.Tests | Frameworks.Tests | Fuzz.Tests | Proof.Tests) echo peers server ;;
@@ -80,8 +84,9 @@ install_tool() {
         "$folder/coordination" --version
 }
 
-# Runs the fast suite as the user nobody, who must be able to read the checkout. Swedish has its own minus sign, decimal comma and sort order.
-run_in_swedish() {
+# Runs the fast suite with random pauses, in Swedish and as the user nobody, who must be able to read the checkout. Swedish has its own
+# minus sign, decimal comma and sort order. A paused test mostly sleeps, so more of them can run at once.
+run_with_jitter() {
     local home project status=0
     dotnet build || return
     home=$(mktemp -d)
@@ -89,9 +94,10 @@ run_in_swedish() {
     for project in tests/*.Tests; do
         setpriv --reuid=nobody --regid=nogroup --clear-groups \
             env -u LC_ALL -u LC_MESSAGES -u COORDINATION_PROOF_REPORT HOME="$home" TMPDIR="$home" LANG=sv_SE.UTF-8 \
-            DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=false \
+            DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=false COORDINATION_JITTER=1 \
             timeout --kill-after=30 "$time_limit" dotnet "$project/bin/Debug/net10.0/Coordination.${project#tests/}.dll" --culture sv-SE \
-            --no-progress --report-xunit-trx --report-xunit-trx-filename "swedish-${project#tests/}.trx" --results-directory "$home" || status=1
+            --max-threads 8 --no-progress --report-xunit-trx --report-xunit-trx-filename "jitter-${project#tests/}.trx" \
+            --results-directory "$home" || status=1
     done
     cp "$home"/*.trx "$results" || status=1
     rm -rf "$home"
@@ -105,12 +111,6 @@ run_on_runtime() {
         dotnet build "$project" && run_built_on_runtime "$1" "$project" || status=1
     done
     return "$status"
-}
-
-# The tests always use the same seeds, and this search draws new ones. After 50 minutes, it fails and names the coverage that it lacks.
-run_simulator() {
-    timeout --kill-after=30 60m dotnet run --configuration Release --project tests/Simulation -- \
-        --minutes 50 --demand hours=60,commits=3000000,leaders=8000,marks=5 --until-covered
 }
 
 run_kazoo() {
@@ -127,12 +127,9 @@ run_tool_tests() {
 run_part() {
     case $1 in
         fast) run_tests ;;
-        # A delayed test mostly sleeps, so more of them can run at once.
-        jitter) COORDINATION_JITTER=1 run_tests --max-threads 8 ;;
-        swedish) run_in_swedish ;;
+        jitter) run_with_jitter ;;
         dotnet10 | dotnet11) run_on_runtime "${1#dotnet}.0.0" ;;
         site) eng/build-site.sh ;;
-        simulator) run_simulator ;;
         kazoo) run_kazoo ;;
         kazoo-ensemble) run_kazoo --ensemble ;;
         Cli.Slow.Tests) run_tool_tests ;;

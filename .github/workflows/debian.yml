@@ -9,7 +9,7 @@ on:
         type: boolean
         default: false
       part:
-        description: Run only this part of the gate.
+        description: Run only this part of the gate or the full suite.
         type: string
         default: ''
 
@@ -44,7 +44,9 @@ jobs:
         with:
           init-shell: none
       - if: inputs.full
-        run: eng/test-full.sh
+        run: eng/test-full.sh $PART
+        env:
+          PART: ${{ inputs.part }}
       - if: ${{ !inputs.full }}
         run: .ci/run $PART
         env:
@@ -52,6 +54,6 @@ jobs:
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v7
         with:
-          name: test-results-${{ inputs.full && 'full' || inputs.part || 'gate' }}
+          name: test-results-${{ inputs.full && 'full' || 'gate' }}-${{ inputs.part || 'all' }}
           path: artifacts/test-results
           overwrite: true

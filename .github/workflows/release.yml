@@ -93,8 +93,21 @@ jobs:
     with:
       full: true
 
+  fresh-seeds:
+    needs: check
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: eng/fresh-seeds.sh
+
   draft:
-    needs: [programs, images, gate, full-suite]
+    needs: [programs, images, gate, full-suite, fresh-seeds]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
