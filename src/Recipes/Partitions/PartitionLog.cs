@@ -5,6 +5,9 @@ namespace Coordination.Recipes;
 
 internal static partial class PartitionLog
 {
+    [LoggerMessage(3410, LogLevel.Error, "Processing of partition {Partition} failed. Restarting in {Delay}.")]
+    public static partial void PartitionWorkThrew(this ILogger logger, string partition, TimeSpan delay, Exception exception);
+
     [LoggerMessage(3411, LogLevel.Warning,
         "Cannot store the assignment of partitions at {Path}, because {Reason}. "
         + "Until then, partitions are assigned by hashing, which is uneven and requires that all instances list the same ones.")]

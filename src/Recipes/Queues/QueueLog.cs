@@ -3,9 +3,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes;
 
-/// <summary>The log events about items that a consumer did not complete.</summary>
 internal static partial class QueueLog
 {
+    [LoggerMessage(3420, LogLevel.Warning,
+        "Skipping the unreadable queue item {Path}. It stays in the queue until you delete it. {Reason}")]
+    public static partial void UnreadableItem(this ILogger logger, ZnodePath path, string reason);
+
     [LoggerMessage(3450, LogLevel.Error, "Processing of the queue item {Path} failed. This instance skips it for {Delay}.")]
     public static partial void QueueItemFailed(this ILogger logger, ZnodePath path, TimeSpan delay, Exception exception);
 
