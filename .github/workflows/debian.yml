@@ -44,11 +44,11 @@ jobs:
         with:
           init-shell: none
       - if: inputs.full
-        run: eng/test-full.sh $PART
+        run: eng/test-full.sh ${PART:+"$PART"}
         env:
           PART: ${{ inputs.part }}
       - if: ${{ !inputs.full }}
-        run: .ci/run $PART
+        run: .ci/run ${PART:+"$PART"}
         env:
           PART: ${{ inputs.part }}
       - if: ${{ !cancelled() }}
