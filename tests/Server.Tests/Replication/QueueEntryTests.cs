@@ -1,9 +1,11 @@
 using System.Text;
 using Coordination.Protocol;
+using Coordination.Server.Hosting;
 using Coordination.Server.Operations;
 using Coordination.Server.Replication;
-using Coordination.Server.Runtime.Clients;
 using Coordination.Server.Tests.Replication.Ensemble;
+using Coordination.Server.Tests.Runtime.Clients;
+using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
@@ -179,9 +181,23 @@ public sealed class QueueEntryTests
         Assert.Equal(ErrorCode.NoNode, stranger.Error(OpCode.Create2, QueueEntries.Request("/closed/a/b")));
     }
 
+    /// <summary>The SDK keeps 256 KiB of entries in flight, and counts each as its path and 64 bytes.</summary>
     [Fact]
-    public void The_default_outstanding_limit_admits_a_clients_window_of_entries() =>
-        Assert.Equal((5000, 5000), (new CoordinationServerOptions().MaxOutstandingRequests, new TrafficLimits().MaxOutstanding));
+    public void The_default_outstanding_limit_admits_a_clients_window_of_entries()
+    {
+        const int Window = (256 << 10) / 64;
+        using TrafficDriver server = new(ComponentOptions.Traffic(new CoordinationServerOptions()));
+        ScriptedConnection client = server.Connect();
+        using FrameBuffer entries = new();
+        for (int i = 0; i < Window; i++)
+            RawClient.WriteFrame(entries, i + 1, OpCode.Create2, QueueEntries.Request($"/{i}"));
+        server.AutoPersist = false;
+
+        client.Arrive(entries.WrittenSpan);
+        server.RunAll();
+
+        Assert.Equal((0, Window), (client.Unconsumed, server.Replica.Statistics.Outstanding));
+    }
 
     [Fact]
     public void A_read_after_many_small_writes_is_not_expected_to_return_all_of_them()
