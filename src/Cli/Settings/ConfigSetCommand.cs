@@ -63,7 +63,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         if (file is not null)
         {
             (byte[] bytes, string name) = (await call.ReadFileAsync(file, MaxValueBytes, cancellationToken), InputFile.NameOf(file));
-            value = (call.Get(_section) ? InputFile.DecodeJson(bytes, name) : InputFile.Decode(bytes, name)) switch
+            value = (call.Get(_section) ? InputFile.DecodeUnchecked(bytes) : InputFile.Decode(bytes, name)) switch
             {
                 "" or "\n" or "\r\n" when !call.Get(_section) => throw CliException.Usage($"{name} is empty. To store an empty value, pass \"\" as the value."),
                 [.. var line, '\r', '\n'] => line,

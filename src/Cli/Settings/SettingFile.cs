@@ -20,7 +20,7 @@ internal sealed record SettingFile(string Text, string Name)
     public static async Task<SettingFile> ReadAsync(Invocation call, string file, CancellationToken cancellationToken)
     {
         string name = InputFile.NameOf(file);
-        return Parse(InputFile.DecodeJson(await call.ReadFileAsync(file, MaxBytes, cancellationToken), name), name);
+        return Parse(InputFile.DecodeUnchecked(await call.ReadFileAsync(file, MaxBytes, cancellationToken)), name);
     }
 
     public static SettingFile Parse(string text, string name)
@@ -32,7 +32,8 @@ internal sealed record SettingFile(string Text, string Name)
                 throw CliException.Usage(Invariant($"{name} has keys that are too long: together they exceed {MaxKeyCharacters:N0} characters."));
         }
 
-        return new(text, name);
+        // An import can store the text with its comments.
+        return new(InputFile.MarkUnreadable(text), name);
     }
 
     /// <summary>Returns the keys, or throws if they cannot fit into a change of the stored configuration.</summary>

@@ -48,6 +48,16 @@ public sealed class TextEncodingTests : IAsyncLifetime
         Assert.Equal("Lodz", (await _tool.Client.TryGetAsync(path))!.ReadText());
     }
 
+    [Fact]
+    public async Task A_stored_comment_in_a_code_page_has_replacement_characters()
+    {
+        await SaveAsync(Polish.GetBytes("{ /* Łodz */ \"City\": \"Lodz\" }"));
+
+        await _tool.SucceedAsync("config", "import", "in.txt", "--layout", "json");
+
+        Assert.Contains("/* \ufffdodz */", (await _tool.Client.TryGetAsync("/config"))!.ReadText(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("config import in.txt", "{\"City\": \"Lodz\"}")]
     [InlineData("create /city --text --file in.txt", "Lodz")]

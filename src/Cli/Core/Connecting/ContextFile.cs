@@ -17,7 +17,7 @@ internal static class ContextFile
     /// <summary>Reads a context and leaves its file paths relative.</summary>
     public static async Task<ConnectionContext> ReadAsWrittenAsync(Terminal terminal, string path, CancellationToken cancellationToken)
     {
-        string text = InputFile.DecodeJson(await InputFile.ReadAsync(terminal, path, 1 << 20, cancellationToken), path);
+        string text = InputFile.DecodeUnchecked(await InputFile.ReadAsync(terminal, path, 1 << 20, cancellationToken));
         using JsonDocument document = InputFile.ParseJson(text, path);
         if (document.RootElement.ValueKind != JsonValueKind.Object)
             throw CliException.Usage($"{path} is not a context file. It must contain a JSON object.");

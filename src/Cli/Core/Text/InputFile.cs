@@ -91,28 +91,22 @@ internal static class InputFile
     /// <summary>Decodes text, and refuses it if any line is unreadable.</summary>
     public static string Decode(byte[] bytes, string name)
     {
-        string text = ReadAll(bytes);
+        string text = DecodeUnchecked(bytes);
         return IsUnreadable(text) ? throw Unreadable(name, UnreadableLines(text).First()) : text;
     }
 
-    /// <summary>Decodes JSON, and refuses it if anything but a comment is unreadable.</summary>
-    public static string DecodeJson(byte[] bytes, string name)
+    /// <summary>Decodes text without checking it, for <see cref="ParseJson"/>.</summary>
+    public static string DecodeUnchecked(byte[] bytes)
     {
-        string text = ReadAll(bytes);
-        if (!IsUnreadable(text))
-            return text;
+        using StreamReader reader = OpenText(new MemoryStream(bytes));
+        string text = reader.ReadToEnd().TrimStart('\ufeff');
 
-        try
-        {
-            // JSON allows control characters only in comments.
-            ParseJson(text, name).Dispose();
-            return text.Replace(Substitute, '\ufffd').Replace('\0', '\ufffd');
-        }
-        catch (CliException e) when (e.InnerException is JsonException { LineNumber: { } index } && UnreadableLines(text).Contains(index + 1))
-        {
-            throw Unreadable(name, index + 1);
-        }
+        // The encodings that a byte order mark selects have the default replacement.
+        return ReferenceEquals(reader.CurrentEncoding, Utf8) ? text : text.Replace('\ufffd', Substitute);
     }
+
+    /// <summary>Shows each unreadable character as U+FFFD.</summary>
+    public static string MarkUnreadable(string text) => text.Replace(Substitute, '\ufffd').Replace('\0', '\ufffd');
 
     /// <summary>Refuses an argument that was not UTF-8. The runtime has already replaced its invalid bytes with U+FFFD.</summary>
     public static void RequireReadableArgument(string? text, string alternative = "pass the value with --file")
@@ -128,6 +122,11 @@ internal static class InputFile
         {
             return string.IsNullOrWhiteSpace(text) ? throw CliException.Usage($"{name} is empty.") : JsonDocument.Parse(text, Lenient);
         }
+        catch (JsonException e) when (e.LineNumber + 1 is { } line && UnreadableLines(text).Contains(line))
+        {
+            // JSON allows control characters only in comments, so those can be in any code page.
+            throw Unreadable(name, line);
+        }
         catch (JsonException e)
         {
             string problem = IsTooDeep(text) ? $"is nested deeper than the limit of {MaxJsonDepth} levels" : "is not valid JSON";
@@ -137,15 +136,6 @@ internal static class InputFile
         {
             throw CliException.Usage($"{name} has more JSON values than fit into memory.", e);
         }
-    }
-
-    private static string ReadAll(byte[] bytes)
-    {
-        using StreamReader reader = OpenText(new MemoryStream(bytes));
-        string text = reader.ReadToEnd().TrimStart('\ufeff');
-
-        // The encodings that a byte order mark selects have the default replacement.
-        return ReferenceEquals(reader.CurrentEncoding, Utf8) ? text : text.Replace('\ufffd', Substitute);
     }
 
     private static IEnumerable<long> UnreadableLines(string text)

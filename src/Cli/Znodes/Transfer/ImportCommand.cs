@@ -38,7 +38,7 @@ internal sealed class ImportCommand : CliCommand
         ZnodeOptions.RejectCombination(call, _overwrite, _skip);
         string file = call.Get(_file);
         string name = InputFile.NameOf(file);
-        string json = InputFile.DecodeJson(await call.ReadFileAsync(file, InputFile.DefaultLimit, cancellationToken), name);
+        string json = InputFile.DecodeUnchecked(await call.ReadFileAsync(file, InputFile.DefaultLimit, cancellationToken));
         ExportFile export = ExportFile.Parse(json, name, !call.Get(_noAcl));
         ZnodePath source = export.Root;
         export = call.Get(_to) is { } to ? export.MoveTo(call.ResolvePath(to)) : export;
