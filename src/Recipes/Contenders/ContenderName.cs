@@ -24,7 +24,7 @@ internal static class ContenderName
     /// </summary>
     public static bool IsProtected(string name) => name.StartsWith("_c_", StringComparison.Ordinal);
 
-    /// <summary>Whether a name lacks the UUID of version 8 that this SDK has used since 0.8.0. Curator's UUIDs have version 4.</summary>
+    /// <summary>Whether a name lacks the UUID of version 8 that this SDK uses. Curator's UUIDs have version 4.</summary>
     public static bool MayBeCurator(string name) =>
         !(IsProtected(name) && name.Length > 39 && Guid.TryParse(name.AsSpan(3, 36), out Guid id) && id.Version == 8);
 

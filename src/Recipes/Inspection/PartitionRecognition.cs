@@ -13,9 +13,7 @@ internal sealed class PartitionRecognition(ZnodePath path)
     private readonly Dictionary<long, string> _identities = [];
     private PartitionAssignment _assignment = PartitionAssignment.None;
 
-    /// <summary>Members before 0.8.0 look like those of any group, so only their locks reveal a partitioner.</summary>
-    private bool IsPartitioner =>
-        _assignment.Shares.Length > 0 || _members.Keys.Any(id => _locks.Count > 0 || PartitionMember.HasMarker(id));
+    private bool IsPartitioner => _assignment.Shares.Length > 0 || _members.Keys.Any(PartitionMember.HasMarker);
 
     public static bool MayBeMember(Znode znode) => (znode.Stat.EphemeralOwner != 0 || znode.Stat == default)
         && Guid.TryParseExact(znode.Path.Name, "D", out _) && znode.Path.Parent.Name == PartitionGroupView.GroupName;

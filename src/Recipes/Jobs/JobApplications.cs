@@ -13,7 +13,7 @@ internal sealed class JobApplications(RecipeContext context, JobStore store, str
 
     public string? Problem { get; private set; }
 
-    /// <summary>Returns the escaped application name in the name of an instance's znode, or null for release 0.2.0.</summary>
+    /// <summary>Returns the escaped application name in the name of an instance's znode, or null if it has none.</summary>
     public static string? Of(string instance) => instance.Split('@') is [_, var name] ? name : null;
 
     public void Check(IEnumerable<string> instances)

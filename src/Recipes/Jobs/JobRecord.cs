@@ -32,7 +32,7 @@ internal sealed record JobRecord(
     /// <summary>How many attempts at the most recent scheduled run ended because their instance crashed or lost the job's lock.</summary>
     public int Losses { get; init; }
 
-    /// <summary>The last failure before the latest attempt. Releases before 0.8.0 drop it when they write the record.</summary>
+    /// <summary>The last failure before the latest attempt.</summary>
     public ScheduledJobRun? EarlierFailure { get; init; }
 
     [JsonIgnore]
@@ -95,7 +95,7 @@ internal sealed record JobRecord(
 
     public JobRecord WithCanceledRun(ScheduledJobRun run) => WithEndedRun(AsCanceled(run));
 
-    /// <summary>Releases before 0.11.0 throw on this outcome, so a canceled attempt is stored as a failure with a fixed text.</summary>
+    /// <summary>The stored format has no such outcome: a canceled attempt is a failure with a fixed text.</summary>
     private static ScheduledJobRun ToStored(ScheduledJobRun run) =>
         run.Outcome == ScheduledJobOutcome.Canceled ? run with { Outcome = ScheduledJobOutcome.Failed, Error = Canceled } : run;
 

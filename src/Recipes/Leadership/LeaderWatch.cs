@@ -60,7 +60,7 @@ internal sealed class LeaderWatch(ICoordinationClient client, ZnodePath path, Qu
             return view.Freshness == Freshness.Suspended ? _shown with { Freshness = Freshness.Suspended } : null;
         }
 
-        // A handover request from Curator or from release 0.5.0 or earlier overwrites the ID.
+        // A handover request from Curator overwrites the ID.
         bool isOverwritten = view.Leader is { Id: "" } && view.Leader.Path == _shown.Leader?.Path;
         Participant? leader = isOverwritten ? _shown.Leader : view.Leader;
         if (leader == _shown.Leader && !_hasGap)

@@ -22,10 +22,6 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
 
     public static string MemberOf(string name) => name.Split('.')[0];
 
-    /// <summary>Returns the IDs of the members whose children show that they have read a version.</summary>
-    public static IEnumerable<string> ReadersOf(int version, IEnumerable<string> names) =>
-        names.Where(name => name.EndsWith(Invariant($".{version}"), StringComparison.Ordinal)).Select(MemberOf);
-
     /// <summary>Tries to free the quota of an empty container. The server takes minutes, and keeps one that never had a child.</summary>
     /// <returns>False if the znode is in use.</returns>
     public static async Task<bool> FreeAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
@@ -46,7 +42,7 @@ internal sealed class AssignmentReference(ICoordinationClient client, ZnodePath 
             return;
 
         // Each child has a new name, because the deletion of the previous one can still be pending.
-        // The last number is 0, because members of release 0.10.0 delete the assignment once every child names its version.
+        // The last number is 0, because release 0.11.0 shows the owners only if a name ends with it.
         _path ??= assignment / Invariant($"{member}.{Interlocked.Increment(ref _count)}.0");
         _session = session;
         try

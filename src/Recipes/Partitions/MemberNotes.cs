@@ -3,7 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>What a member tells the group besides its set. The words follow the digest in its znode, where 0.8.0 ignores them.</summary>
+/// <summary>What a member tells the group besides its set. The words follow the digest in its znode.</summary>
 /// <param name="SeesCrashLoop">Members keep leaving soon after they have joined.</param>
 /// <param name="IsFailing">All of this member's partitions fail, or did a moment ago.</param>
 /// <param name="StandsBy">This member leaves its partitions to the others.</param>

@@ -10,7 +10,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class PartitionMember(RecipeContext context, Group group, string firstDigest, Action<Exception?> attempted) : IAsyncDisposable
 {
-    /// <summary>The digest of a member that hashes and does not publish its set, like every member before 0.8.0.</summary>
+    /// <summary>The digest of a member that hashes and does not publish its set, and of a znode that is no partitioner's.</summary>
     public static readonly string Unknown = new('-', PartitionSet.DigestLength);
 
     private const int HalfDigest = PartitionSet.DigestLength / 2;
@@ -31,7 +31,7 @@ internal sealed class PartitionMember(RecipeContext context, Group group, string
         return $"{digest[..HalfDigest]}{random[HalfDigest..UuidVersionAt]}8{random[(UuidVersionAt + 1)..^HalfDigest]}{digest[HalfDigest..]}";
     }
 
-    /// <summary>Whether an ID is one of <see cref="NewId"/>. Members before 0.8.0 have UUIDs of version 4.</summary>
+    /// <summary>Whether an ID is one of <see cref="NewId"/>. The members of other groups have UUIDs of version 4.</summary>
     public static bool HasMarker(string id) => Guid.TryParseExact(id, "D", out Guid uuid) && uuid.Version == 8;
 
     public static string DigestOf(Znode member)

@@ -1,5 +1,4 @@
 using System.Net;
-using Coordination.Protocol;
 
 namespace Coordination.Server.Configuration;
 
@@ -14,7 +13,7 @@ internal static class OpenMemberPorts
     {
         // The first round of a rolling change to TLS or SASL counts, because members must run it before they can require either.
         bool isDecided = options.QuorumTls.IsOn || options.QuorumSasl.Enabled || options.QuorumTls.Switch.Chosen is false;
-        if (options.Ensemble.Own is not { } own || isDecided || !RestrictsClients(options) || IsFromChart(options.Ensemble, own))
+        if (options.Ensemble.Own is not { } own || isDecided || !RestrictsClients(options))
             return null;
         if (!options.Ensemble.ListenOnAllAddresses && IsLoopback(own.Addresses[0].Host))
             return null;
@@ -32,14 +31,6 @@ internal static class OpenMemberPorts
     /// <summary>Until a host name resolves, <see cref="CoordinationServerOptions.ListenAddress"/> is only a default.</summary>
     private static bool HasLocalPlainPort(CoordinationServerOptions options) =>
         IPAddress.IsLoopback(options.ListenAddress) && (options.ListenHost is not { } host || IsLoopback(host));
-
-    /// <summary>
-    /// The Helm chart writes <c>sslQuorum</c> since 0.11.0, but a pod can get a new image with the file of an older chart. Its network
-    /// policy admits only members.
-    /// </summary>
-    private static bool IsFromChart(EnsembleOptions ensemble, QuorumMember own) =>
-        ensemble.MembersInDataDirectory && own.Addresses[0].Host.Split('.') is [_, var service, _, "svc", ..]
-        && service.EndsWith("-headless", StringComparison.Ordinal);
 
     private static bool IsLoopback(string host) => ClientSettings.ResolveAll(host) is [_, ..] all && Array.TrueForAll(all, IPAddress.IsLoopback);
 }

@@ -114,7 +114,8 @@ public sealed class DoctorApplicationTests
             $"/apps/orders/{path}/_c_{Guid.NewGuid()}-lock-", Encoding.UTF8.GetBytes(name),
             new() { Kind = CreateKind.EphemeralSequential, CreateParents = true });
         await tool.Client.CreateAsync(
-            $"/apps/orders/w/members/{Guid.NewGuid()}", ReadOnlyMemory<byte>.Empty, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
+            "/apps/orders/w/members/01234567-1111-8111-9111-111189abcdef", ReadOnlyMemory<byte>.Empty,
+            new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         await QueueAsync("locks/alone", "web-1");
         foreach (string path in (string[])["locks/migrations", "leaders/forecast", "w/partitions/a"])
         {

@@ -46,7 +46,7 @@ public sealed class FailingWorkTests
     }
 
     [Fact]
-    public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_a_released_member_hides_the_list()
+    public async Task Partitions_that_wait_or_have_no_owner_are_named_unless_an_unknown_member_hides_the_list()
     {
         await using TestTool tool = await TestTool.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
         const string member = "01234567-1111-8111-9111-111189abcdef";

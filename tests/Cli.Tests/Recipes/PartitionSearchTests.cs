@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Client;
+using Coordination.Recipes;
 
 namespace Coordination.Cli.Tests.Recipes;
 
@@ -66,7 +67,7 @@ public sealed class PartitionSearchTests
 
     private static async Task HoldAsync(TestTool tool, string path, string partition, string identity)
     {
-        await CreateAsync(tool, $"{path}/members/{Guid.NewGuid()}", "");
+        await CreateAsync(tool, $"{path}/members/{PartitionMember.NewId("0123456789abcdef")}", "");
         await CreateAsync(tool, $"{path}/partitions/{partition}/_c_1-lock-0000000001", identity);
     }
 

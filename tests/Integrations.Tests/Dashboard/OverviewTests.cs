@@ -55,7 +55,7 @@ public sealed class OverviewTests
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
         await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
-        await site.CreateAsync($"/workers/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+        await site.CreateAsync("/workers/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         foreach (string path in (string[])["/locks/shows/7", "/workers/partitions/a", "/scheduled-jobs/report/running", "/leaders/main"])
             await site.QueueAsync(path, "worker");
 
@@ -109,7 +109,7 @@ public sealed class OverviewTests
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
         await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
-        await site.CreateAsync($"/workers/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+        await site.CreateAsync("/workers/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         await site.QueueAsync("/workers/partitions/a", "web-1");
         await site.QueueAsync("/workers/partitions/a", "web-2");
 

@@ -10,7 +10,7 @@ public sealed class PartitionViewTests
     {
         await using Site site = await Site.StartAsync();
         foreach (string path in (string[])["/devices", "/mail"])
-            await site.CreateAsync($"{path}/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+            await site.CreateAsync($"{path}/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         await site.QueueAsync("/devices/partitions/117", "web-1");
         await site.QueueAsync("/devices/partitions/17", "web-2");
         await site.QueueAsync("/devices/partitions/18", "web-1");

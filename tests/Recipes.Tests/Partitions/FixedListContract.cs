@@ -19,9 +19,9 @@ public abstract class FixedListContract(RecipeFixture fixture) : RecipeContract(
         Assert.Equal(Names(6), Assert.Single(PartitionAssignment.Read(stored.Data)!.Shares).Partitions.Order(StringComparer.Ordinal));
     }
 
-    /// <summary>Release 0.10.0 deletes the assignment once the name of every member's child ends in the stored version.</summary>
+    /// <summary>Release 0.11.0 shows the owners only if the name of a member's child ends in 0.</summary>
     [Fact]
-    public async Task Members_name_version_zero_so_that_the_previous_release_keeps_the_assignment()
+    public async Task Members_name_version_zero_so_that_the_previous_release_shows_the_owners()
     {
         await using PartitionInstances group = new();
         group.StartFixed(_one, Names(6));

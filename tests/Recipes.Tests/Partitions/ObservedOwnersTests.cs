@@ -91,10 +91,9 @@ public sealed class ObservedOwnersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_owners_are_unknown_while_the_previous_release_is_about_to_delete_the_assignment()
+    public async Task The_owners_are_unknown_once_the_last_member_has_left()
     {
         await _direct.DeleteAsync(await StoreAsync(Work, 2));
-        await _direct.CreateAsync($"{Assignment}/{Guid.NewGuid()}.2.1", "bob"u8.ToArray(), Ephemeral);
 
         Assert.False((await _observer.ObservePartitionOwners(Work).FirstAsync().Timeout(Hang.Limit)).IsKnown);
     }

@@ -40,7 +40,7 @@ public sealed class OpenMemberPortsTests : IDisposable
     [InlineData(Remote, Tls + "server.1=" + Remote + ":2888:3888:observer")]
     [InlineData("0.0.0.0", Tls)]
     [InlineData("127.0.0.1", Tls + "quorumListenOnAllIPs=true")]
-    [InlineData(ChartHost, Tls + "quorumListenOnAllIPs=true")]
+    [InlineData(ChartHost, Tls + "quorumListenOnAllIPs=true coordination.membersInDataDir=true")]
     public void Member_that_demands_TLS_or_authentication_refuses_plain_ports_for_members(string host, string keys)
     {
         string error = _files.ErrorOf(Text(host, keys));
@@ -67,10 +67,6 @@ public sealed class OpenMemberPortsTests : IDisposable
     [InlineData("localhost", Tls)]
     public void Member_starts_if_it_is_open_to_clients_or_its_ports_are_protected(string host, string keys) =>
         Assert.NotNull(_files.Read(Text(host, keys)).Options.Ensemble.Own);
-
-    [Fact]
-    public void Member_starts_with_the_file_of_a_chart_that_did_not_write_sslQuorum() => Assert.NotNull(
-        _files.Read(Text(ChartHost, Tls + "quorumListenOnAllIPs=true coordination.membersInDataDir=true")).Options.Ensemble.Own);
 
     [Theory]
     [InlineData("ZOOKEEPER_SSLQUORUM=false")]

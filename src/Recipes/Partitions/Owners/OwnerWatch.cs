@@ -48,8 +48,8 @@ internal sealed class OwnerWatch(ZnodePath path) : SnapshotBuilder<PartitionOwne
 
     private Dictionary<string, string>? Join()
     {
-        // Only a child that names version 0 keeps the assignment. Without one, the group has ended, hashes, or runs release 0.10.0 and is about to delete it.
-        if (_assignment is not { Shares.Length: > 0 } || !AssignmentReference.ReadersOf(version: 0, _references.Keys).Any())
+        // Without a child, the group has ended or hashes.
+        if (_assignment is not { Shares.Length: > 0 } || _references.Count == 0)
             return null;
 
         Dictionary<string, string> identities = new(StringComparer.Ordinal);

@@ -97,7 +97,7 @@ public sealed class GuidanceTests(Chromium chromium)
     {
         await using Site site = await Site.StartAsync();
         await new TestQueue(site.Client).PutAsync();
-        await site.CreateAsync($"/workers/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+        await site.CreateAsync("/workers/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         await site.QueueAsync("/workers/partitions/a", "web-1");
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "znodes");
 

@@ -48,7 +48,7 @@ public sealed class OutageTests(Chromium chromium) : IAsyncDisposable
         await new TestQueue(site.Client).PutAsync();
         await site.QueueAsync("/locks/new", "web-1");
         await site.QueueAsync("/leaders/new", "web-1", "latch-");
-        await site.CreateAsync($"/workers/members/{Guid.NewGuid()}", kind: CreateKind.Ephemeral);
+        await site.CreateAsync("/workers/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         await site.QueueAsync("/workers/partitions/a", "web-1");
         await site.CreateAsync("/services/stock/one", """{"name":"stock","registrationTimeUTC":1}""");
         await site.CreateAsync("/billing/scheduled-jobs/report/state", """{"version":1,"schedule":"@daily","runs":[]}""");
