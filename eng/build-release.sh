@@ -2,6 +2,7 @@
 # Builds the server and the SDK of the latest release from the git history into artifacts/release/VERSION, and copies its docs and
 # sources into the folder Source there. The slow suite uses them beside the current code. The script skips what is already there.
 # Arguments name more projects to build, such as Cli. ProductionApp is the current test application on the released SDK.
+# Packages is the output of "dotnet pack", with the tool installed in its folder Portable.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -10,8 +11,8 @@ release=b9dfb9d2289ad39decd1d78999d80f986c2fb04c
 output=$PWD/artifacts/release/$version
 missing=()
 for project in Server Recipes "$@"; do
-    if [ ! -d "src/$project" ] && [ "$project" != ProductionApp ]; then
-        echo "There is no project '$project'. Name folders of src, or ProductionApp. This script builds only release $version." >&2
+    if [ ! -d "src/$project" ] && [[ ! $project =~ ^(ProductionApp|Packages)$ ]]; then
+        echo "There is no project '$project'. Name folders of src, ProductionApp or Packages. This script builds only release $version." >&2
         exit 2
     fi
     [ -e "$output/$project/$release" ] || missing+=("$project")
@@ -39,7 +40,12 @@ for project in "${missing[@]}"; do
         mkdir -p "$source/$folder"
         cp "$folder"/*.cs "$folder"/*.csproj "$source/$folder"
     fi
-    dotnet build "$source/$folder" --output "$output/$project" -p:RunAnalyzers=false -p:CopyLocalLockFileAssemblies=true \
-        -p:EnableSourceLink=false
+    if [ "$project" = Packages ]; then
+        dotnet pack "$source" --output "$output/$project" -p:RunAnalyzers=false -p:EnableSourceLink=false
+        NUGET_PACKAGES=$source/cache dotnet tool install Coordination.Cli --tool-path "$output/$project/Portable" --source "$output/$project"
+    else
+        dotnet build "$source/$folder" --output "$output/$project" -p:RunAnalyzers=false -p:CopyLocalLockFileAssemblies=true \
+            -p:EnableSourceLink=false
+    fi
     touch "$output/$project/$release"
 done

@@ -1,45 +1,36 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using System.IO.Compression;
+using System.Xml.Linq;
+using Coordination.Bench.Locks;
 using Coordination.Bench.Reporting;
 using Coordination.Bench.Targets;
 using Coordination.Client;
 
 namespace Coordination.Bench.Hosts;
 
-/// <summary>Measures what <c>AddCoordination().AddConfiguration()</c> adds to the start of a web application, compared with a JSON file.</summary>
+/// <summary>Measures a web application from its launch until its first locked answer, beside a bare host and a host with Redis locks.</summary>
 internal static class HostStartCommand
 {
-    private const string Project = """
-        <Project Sdk="Microsoft.NET.Sdk.Web">
-          <PropertyGroup>
-            <TargetFramework>net10.0</TargetFramework>
-            <ImplicitUsings>enable</ImplicitUsings>
-          </PropertyGroup>
-          <ItemGroup>
-            <Library Include="Coordination.Protocol;Coordination.Client;Coordination.Recipes;Cronos;Polly.Core;System.Reactive" />
-            <Reference Include="@(Library->'$(Libraries)/%(Identity).dll')" />
-          </ItemGroup>
-        </Project>
-        """;
+    private const string Answer = "paid";
 
     public static Command Create()
     {
-        var releases = new Argument<string[]>("releases") { Description = "Versions to compare with, which eng/build-release.sh has built." };
-        (Option<int> runs, Option<bool> markdown) = (CommonOptions.Runs(11), CommonOptions.Markdown());
-        var command = new Command("host-start", "Measure what live configuration adds to an application's start.") { releases, runs, markdown };
-        command.Validators.Add(result =>
+        var feeds = new Argument<string[]>("feeds")
         {
-            if (result.GetResult(markdown) is { Implicit: false } && result.GetResult(releases) is { Tokens.Count: > 0 })
-                result.AddError("--markdown cannot be combined with releases, because the manual shows only the current build.");
-        });
+            Description = "Folders that 'dotnet pack' has filled. For the latest release, run 'eng/build-release.sh Packages'.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        (Option<int> runs, Option<bool> markdown) = (CommonOptions.Runs(11), CommonOptions.Markdown());
+        var command = new Command("host-start", "Measure a web application's start, until its first locked answer.") { feeds, runs, markdown };
         command.SetAction(async (arguments, _) =>
         {
             DirectoryInfo directory = Directory.CreateTempSubdirectory("coordination-bench-host-");
             try
             {
                 int count = Math.Max(1, arguments.GetValue(runs));
-                Table table = await RunAsync(directory.FullName, arguments.GetValue(releases) ?? [], count);
+                Table table = await RunAsync(directory.FullName, [.. arguments.GetValue(feeds)!.Select(Path.GetFullPath)], count);
                 table.Show();
                 if (arguments.GetValue(markdown))
                     BenchmarkPage.Replace("host-start", $"Medians of {count} runs.", table);
@@ -52,78 +43,116 @@ internal static class HostStartCommand
         return command;
     }
 
-    private static async Task<Table> RunAsync(string directory, string[] releases, int runs)
+    private static async Task<Table> RunAsync(string directory, string[] feeds, int runs)
     {
+        using ServerProcess redis = PeerServers.Redis(isDurable: true);
         using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
+        using var secured = InitEnsemble.Coordination(fsyncDelay: null, size: 1);
         await using (var client = CoordinationClient.Create(server.EndPoint.ToString()))
-            await client.CreateOrSetAsync("/config/Prices/Vat", "21");
-        string file = Path.Combine(directory, "prices.json");
-        await File.WriteAllTextAsync(file, """{ "Prices": { "Vat": 21 } }""");
+            await client.CreateOrSetAsync("/config/Answer", Answer);
+        await using (CoordinationClient client = secured.Connect(secured.AwaitLeader()))
+            await client.CreateOrSetAsync("/config/Answer", Answer);
 
-        string live = $"ConnectionStrings:Coordination={server.EndPoint}";
-        string current = Publish(directory, AppContext.BaseDirectory);
-        (string Name, string Folder, string Setting)[] cases =
+        string[] plain = [$"ConnectionStrings:Coordination={server.EndPoint}"];
+        string[] tls =
         [
-            ("JSON file", current, $"File={file}"),
-            ("Coordination", current, live),
-            ("Coordination, ReadyToRun", Publish(directory, AppContext.BaseDirectory, "--use-current-runtime", "-p:PublishReadyToRun=true"), live),
-            .. from release in releases
-               let libraries = Path.Combine(KnownServers.RepositoryRoot(), "artifacts", "release", release, "Recipes")
-               select ($"Coordination {release}", Publish(directory, libraries), live),
+            $"ConnectionStrings:Coordination={secured.ConnectionString}", "Coordination:Tls:Enabled=true",
+            $"Coordination:Tls:AuthoritiesFile={secured.AuthoritiesFile}", $"Coordination:Tls:CertificateFile={secured.CertificateFile}",
+        ];
+        string peer = Reference("DistributedLock.Redis") + Reference("StackExchange.Redis");
+        (string Sdk, string Lock, string Full)[] builds = [.. feeds.Select(feed => PublishFrom(directory, feed))];
+        (string Name, string Sdk, string Program, string[] Settings)[] cases =
+        [
+            ("Bare host", "", Publish(directory, "BARE", ""), []),
+            ("Lock on Redis", "", Publish(directory, "REDIS", peer), [$"Redis={redis.EndPoint}"]),
+            .. builds.Select(build => ("Lock", build.Sdk, build.Lock, plain)),
+            .. builds.Select(build => ("Five features", build.Sdk, build.Full, plain)),
+            .. builds.Select(build => ("Five features, TLS", build.Sdk, build.Full, tls)),
         ];
 
         // The cases take turns, so that a change in the machine's load affects them all. The first round warms the file cache.
-        Start[][] rounds = [.. Enumerable.Range(0, runs + 1).Select(_ => cases.Select(static c => Measure(c.Folder, c.Setting)).ToArray())];
-        var table = new Table("Starting a host", "Source", "CPU, ms", "Added CPU, ms", "Until started, ms", "Methods compiled");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Start[][] rounds = [.. Enumerable.Range(0, runs + 1).Select(_ => cases.Select(c => Measure(http, c.Program, c.Settings)).ToArray())];
+        var table = new Table("Starting a host", "Application", "SDK", "First answer, ms", "Added, ms", "CPU, ms", "Methods compiled", "Size, MB");
         for (int i = 0; i < cases.Length; i++)
         {
-            string added = i == 0 ? "" : Median(round => round[i].Cpu - round[0].Cpu);
-            table.Add(cases[i].Name, Median(round => round[i].Cpu), added, Median(round => round[i].Wall), Median(round => round[i].Methods));
+            long size = new FileInfo(cases[i].Program).Directory!.EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length);
+            table.Add(
+                cases[i].Name, cases[i].Sdk, Median(round => round[i].Wall), i == 0 ? "" : Median(round => round[i].Wall - round[0].Wall),
+                Median(round => round[i].Cpu), Median(round => round[i].Methods), Table.Rounded(size / 1e6));
         }
 
         return table;
 
-        string Median(Func<Start[], double> metric) => Table.Rounded(Trials.MedianOf(rounds.Skip(1).Select(metric)));
+        string Median(Func<Start[], double> metric) => Table.Number(Trials.MedianOf(rounds.Skip(1).Select(metric)));
     }
 
-    private static string Publish(string directory, string libraries, params string[] options)
+    private static (string Sdk, string Lock, string Full) PublishFrom(string directory, string feed)
     {
-        string source = Directory.CreateDirectory(Path.Combine(directory, Guid.NewGuid().ToString("N"))).FullName;
-        string output = Path.Combine(source, "published");
-        File.WriteAllText(Path.Combine(source, "MeasuredHost.csproj"), Project);
-        File.Copy(Path.Combine(KnownServers.RepositoryRoot(), "bench", "Hosts", "MeasuredHost.cs"), Path.Combine(source, "Program.cs"));
-        using var build = Process.Start("dotnet", ["publish", source, "-o", output, "-v:quiet", $"-p:Libraries={libraries}", .. options]);
-        build.WaitForExit();
-        return build.ExitCode == 0 ? output : throw new InvalidOperationException($"Cannot build the application against {libraries}.");
+        string file = Directory.GetFiles(feed, "Coordination.Client.*.nupkg").Single();
+        string version = Path.GetFileNameWithoutExtension(file)["Coordination.Client.".Length..];
+        using ZipArchive package = ZipFile.OpenRead(file);
+        bool isPrecompiled = package.Entries.Any(static entry => entry.FullName.StartsWith("runtimes/", StringComparison.Ordinal));
+
+        // A private package folder avoids a stale package of the same version.
+        string project = $"""
+            <PropertyGroup>
+              <RestoreAdditionalProjectSources>{feed}</RestoreAdditionalProjectSources>
+              <RestorePackagesPath>{Path.Combine(directory, Guid.NewGuid().ToString("N"))}</RestorePackagesPath>
+            </PropertyGroup>
+            {Reference("Coordination.AspNetCore", version)}
+            """;
+        return (
+            isPrecompiled ? $"{version}, precompiled" : version,
+            Publish(directory, "LOCK", project),
+            Publish(directory, "FULL", project + Reference("Coordination.ServiceDiscovery", version)));
     }
 
-    private static Start Measure(string folder, string setting)
+    private static string Reference(string package, string? version = null)
     {
-        ProcessStartInfo start = new("dotnet", ["MeasuredHost.dll", "urls=http://127.0.0.1:0", setting])
+        version ??= XDocument.Load(Path.Combine(KnownServers.RepositoryRoot(), "Directory.Packages.props")).Descendants("PackageVersion")
+            .Single(item => (string?)item.Attribute("Include") == package).Attribute("Version")!.Value;
+        return $"""<ItemGroup><PackageReference Include="{package}" Version="{version}" /></ItemGroup>""";
+    }
+
+    private static string Publish(string directory, string symbol, string project) => MeasuredProgram.Publish(
+        directory,
+        "Microsoft.NET.Sdk.Web",
+        $"<PropertyGroup><DefineConstants>{symbol}</DefineConstants></PropertyGroup>{project}",
+        File.ReadAllText(Path.Combine(KnownServers.RepositoryRoot(), "bench", "Hosts", "MeasuredHost.cs")));
+
+    private static Start Measure(HttpClient http, string program, string[] settings)
+    {
+        ProcessStartInfo start = new(program, ["urls=http://127.0.0.1:0", .. settings])
         {
-            WorkingDirectory = folder,
+            WorkingDirectory = Path.GetDirectoryName(program),
+            RedirectStandardInput = true,
             RedirectStandardOutput = true,
             UseShellExecute = false,
-
-            // Data Protection stores its keys in the home directory.
-            Environment = { ["HOME"] = folder },
         };
         long launched = Stopwatch.GetTimestamp();
         using Process process = Process.Start(start)!;
-        double? wall = null;
-        Start? result = null;
-        while (process.StandardOutput.ReadLine() is { } line)
-        {
-            if (line == "started 21")
-                wall = Stopwatch.GetElapsedTime(launched).TotalMilliseconds;
-            else if (wall is not null && line.Split(' ') is ["used", var cpu, var methods])
-                result = new(wall.Value, int.Parse(cpu, CultureInfo.InvariantCulture), int.Parse(methods, CultureInfo.InvariantCulture));
-        }
-
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{ReadWords("started")[0]}/orders/7");
+        using HttpResponseMessage response = http.Send(request);
+        double wall = Stopwatch.GetElapsedTime(launched).TotalMilliseconds;
+        process.StandardInput.Close();
+        int[] used = [.. ReadWords("used").Select(static word => int.Parse(word, CultureInfo.InvariantCulture))];
         process.WaitForExit();
-        return process.ExitCode == 0 && result is not null
-            ? result
-            : throw new InvalidOperationException($"The application failed or lacked its value. Its exit code is {process.ExitCode}.");
+        using var body = new StreamReader(response.Content.ReadAsStream());
+        return body.ReadToEnd() == Answer && process.ExitCode == 0
+            ? new(wall, used[0], used[1])
+            : throw new InvalidOperationException($"The application answered {response.StatusCode}. Its exit code is {process.ExitCode}.");
+
+        string[] ReadWords(string first)
+        {
+            while (process.StandardOutput.ReadLine() is { } line)
+            {
+                if (line.Split(' ') is [var word, .. var rest] && word == first)
+                    return rest;
+            }
+
+            throw new InvalidOperationException($"The application ended before it printed '{first}'.");
+        }
     }
 
     private sealed record Start(double Wall, int Cpu, int Methods);

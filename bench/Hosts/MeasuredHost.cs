@@ -1,30 +1,53 @@
-// The application that HostStartCommand builds and measures. It is not compiled into the benchmark program.
+// The application that HostStartCommand builds and measures, once for each symbol. It is not compiled into the benchmark program.
 using System.Runtime;
-using Microsoft.Extensions.Options;
+#if REDIS
+using Medallion.Threading.Redis;
+using StackExchange.Redis;
+#elif LOCK || FULL
+using Coordination.Recipes;
+#endif
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
-builder.Services.AddRazorComponents().AddInteractiveServerComponents();
-builder.Services.AddOptions<Prices>().BindConfiguration("Prices");
-if (builder.Configuration["File"] is { } file)
-    builder.Configuration.AddJsonFile(file, optional: false, reloadOnChange: true);
-else
-    AddLiveConfiguration(builder);
+#if REDIS
+builder.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(builder.Configuration["Redis"]));
+#elif LOCK
+builder.AddCoordination();
+#elif FULL
+builder.AddCoordination()
+    .AddConfiguration("/config")
+    .AddServiceDiscovery()
+    .AddServiceRegistration("orders", options => (options.Address, options.DrainDelay) = ("127.0.0.1", TimeSpan.Zero))
+    .AddElectedService<Leader>("/leaders/invoices")
+    .AddHealthCheck();
+#endif
 
 await using WebApplication app = builder.Build();
-app.UseAntiforgery();
-app.MapGet("/", static (IOptionsSnapshot<Prices> prices) => prices.Value.Vat);
-await app.StartAsync();
-Console.WriteLine($"started {app.Services.GetRequiredService<IOptionsMonitor<Prices>>().CurrentValue.Vat}");
+#if REDIS
+app.MapGet("/orders/{id}", async (int id, IConnectionMultiplexer redis) =>
+{
+    await using var handle = await new RedisDistributedLock($"orders/{id}", redis.GetDatabase()).AcquireAsync(TimeSpan.FromSeconds(5));
+    return "paid";
+});
+#elif LOCK
+app.MapGet("/orders/{id}", (int id) => "paid").RequireLock("orders/{id}", TimeSpan.FromSeconds(5));
+#elif FULL
+app.MapHealthChecks("/health");
+app.MapGet("/orders/{id}", (int id) => app.Configuration["Answer"]).RequireLock("orders/{id}", TimeSpan.FromSeconds(5));
+#else
+app.MapGet("/orders/{id}", (int id) => "paid");
+#endif
 
-// Work that continues in the background counts too.
-Thread.Sleep(500);
+await app.StartAsync();
+Console.WriteLine($"started {app.Urls.First()}");
+
+// The benchmark closes standard input when it has its answer.
+Console.OpenStandardInput().ReadByte();
 Console.WriteLine($"used {(long)Environment.CpuUsage.TotalTime.TotalMilliseconds} {JitInfo.GetCompiledMethodCount()}");
 await app.StopAsync();
 
-// A separate method keeps the other case from loading the SDK.
-static void AddLiveConfiguration(WebApplicationBuilder builder) => builder.AddCoordination().AddConfiguration("/config");
-
-internal sealed class Prices
+#if FULL
+internal sealed class Leader : ElectedBackgroundService
 {
-    public int Vat { get; set; }
+    protected override Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken) => Task.Delay(Timeout.Infinite, stoppingToken);
 }
+#endif
