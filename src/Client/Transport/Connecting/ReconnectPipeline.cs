@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Polly;
-using Polly.Retry;
 
 namespace Coordination.Client;
 
@@ -17,12 +16,15 @@ internal sealed class ReconnectPipeline(
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(500);
 
-    private readonly ResiliencePipeline _pipeline = Build(configure, timers);
     private readonly CancellationTokenSource _stop = new();
+
+    // Loading Polly takes longer than connecting, so the default pipeline is built when a pass first fails.
+    private ResiliencePipeline? _pipeline = configure is null ? null : Build(configure, timers);
+    private Task? _failedPass;
     private TaskCompletionSource? _attempt;
 
     /// <summary>Starts the retry pipeline, which requests passes over the servers until the client is connected.</summary>
-    public void Start() => _ = RunAsync();
+    public void Start() => _ = _pipeline is null ? RunFirstPassAsync() : RunAsync(_pipeline);
 
     public void Stop(Action<Exception> callbackFailed) => ApplicationTokens.Cancel(_stop, callbackFailed);
 
@@ -37,13 +39,28 @@ internal sealed class ReconnectPipeline(
             attempt?.TrySetException(failure);
     }
 
-    private async Task RunAsync()
+    private async Task RunFirstPassAsync()
+    {
+        if (_stop.IsCancellationRequested)
+            return;
+
+        Task pass = AttemptAsync().AsTask();
+        await pass.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        if (pass.IsCompletedSuccessfully)
+            return;
+
+        // The pipeline gets this failure as the result of its first attempt, and so chooses every delay.
+        (_pipeline, _failedPass) = (Build(AddDefault, timers), pass);
+        Start();
+    }
+
+    private async Task RunAsync(ResiliencePipeline pipeline)
     {
         while (!_stop.IsCancellationRequested)
         {
             try
             {
-                await _pipeline.ExecuteAsync(static (self, _) => self.AttemptAsync(), this, _stop.Token);
+                await pipeline.ExecuteAsync(static (self, _) => self.AttemptAsync(), this, _stop.Token);
                 return;
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -61,6 +78,9 @@ internal sealed class ReconnectPipeline(
 
     private ValueTask AttemptAsync()
     {
+        if (Interlocked.Exchange(ref _failedPass, null) is { } failed)
+            return new(failed);
+
         // An application's retry strategy may call this from a thread other than the I/O thread.
         TaskCompletionSource attempt = ContinuedInline();
         if (ioLock.IsHeldByCurrentThread)
@@ -79,17 +99,14 @@ internal sealed class ReconnectPipeline(
     // Inline continuations are deliberate: they keep the pipeline on the I/O thread.
     private static TaskCompletionSource ContinuedInline() => new(TaskCreationOptions.None);
 
-    private static ResiliencePipeline Build(Action<ResiliencePipelineBuilder>? configure, TimeProvider time)
+    private static ResiliencePipeline Build(Action<ResiliencePipelineBuilder> configure, TimeProvider time)
     {
         var builder = new ResiliencePipelineBuilder { TimeProvider = time };
-        if (configure is not null)
-            configure(builder);
-        else
-            builder.AddRetry(Default());
+        configure(builder);
         return builder.Build();
     }
 
-    private static RetryStrategyOptions Default() => new()
+    private static void AddDefault(ResiliencePipelineBuilder builder) => builder.AddRetry(new()
     {
         ShouldHandle = new PredicateBuilder().Handle<ConnectionUnavailableException>(),
         MaxRetryAttempts = int.MaxValue,
@@ -97,5 +114,5 @@ internal sealed class ReconnectPipeline(
         UseJitter = true,
         Delay = FirstDelay,
         MaxDelay = MaxDelay,
-    };
+    });
 }
