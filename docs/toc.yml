@@ -133,3 +133,4 @@
     - href: decisions/0019-open-znodes-inherit-acls.md
     - href: decisions/0020-partitioners-store-an-assignment.md
     - href: decisions/0021-editors-get-a-copied-acl.md
+    - href: decisions/0022-packages-carry-precompiled-code.md

@@ -18,7 +18,7 @@ server=
 trap '[ -z "$server" ] || { kill "$server" && wait "$server"; } || true; rm -rf "$work" || true' EXIT
 
 packages() {
-    dotnet pack -p:ToolCode=Native --output "$assets"
+    dotnet pack -p:ToolCode=Native -p:PrecompileFor=linux-x64 --output "$assets"
     NUGET_PACKAGES=$work/cache dotnet tool install Coordination.Cli --tool-path "$work" --source "$assets"
     "$work/coordination" --version
 }

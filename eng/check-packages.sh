@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Packs all packages and checks each one's README, icon, license, assembly, XML documentation, symbols and analyzers. A package that may use
 # the internals of another must depend on its exact version. Then installs the tool outside the checkout, and uses its server,
-# doctor and dashboard.
+# doctor and dashboard. An application takes a lock on that server with the precompiled SDK.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -11,7 +11,8 @@ dashboard=
 trap '[ -z "$dashboard" ] || kill "$dashboard" || true; [ -z "$server" ] || kill "$server"; rm -rf "$output"' EXIT
 
 # Runs the README's pack command without precompiling the tool, which takes two minutes; the full suite does that. It must print no warning.
-dotnet pack --output "$output" --verbosity quiet -warnaserror
+runtime=$(dotnet msbuild src/Client -getProperty:NETCoreSdkPortableRuntimeIdentifier)
+dotnet pack --output "$output" "-p:PrecompileFor=$runtime" --verbosity quiet -warnaserror
 
 failures=0
 complain() {
@@ -165,6 +166,25 @@ else
     complain "the installed tool does not return what it stored"
 fi
 tools/coordination doctor --server "$address" >doctor.log 2>&1 || { cat doctor.log; complain "the installed tool's doctor failed"; }
+
+cat >Program.cs <<'PROGRAM'
+using Coordination.Recipes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+var builder = WebApplication.CreateBuilder();
+builder.AddCoordination(args[0]);
+await using var app = builder.Build();
+await using var handle = await app.Services.GetRequiredService<IDistributedLockProvider>().CreateLock("check").AcquireAsync();
+System.Console.WriteLine(handle.GetType().Assembly.Location);
+PROGRAM
+if timeout 120 dotnet run --no-restore -- "$address" >user.log 2>&1 && grep -q "/runtimes/$runtime/" user.log; then
+    echo "package: an application takes a lock with the precompiled SDK"
+else
+    cat user.log
+    complain "an application does not take a lock with the precompiled SDK"
+fi
 
 mkfifo link
 tools/coordination ui --port 0 --server "$address" >link &
