@@ -186,17 +186,12 @@ internal sealed class RequestLocks : IRequestLocks
 
     private void Link(HttpContext context, IDistributedLockHandle handle)
     {
-        // The code that cancels HandleLostToken logs the exceptions of this source's callbacks too.
-        CancellationTokenSource source = _bindingSource!;
-        IDisposable? direct = HoldHandle.HoldOf(handle)?.Loss.Link(source);
-        _links = [.. _links, direct ?? handle.HandleLostToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), source)];
-        if (direct is not null && context.RequestAborted == source.Token)
-            return;
-
-        // A filter has replaced the token, or the handle is another library's. A mock returns null, because it overrides default interface methods.
+        // A mocked handle returns null, because mocking libraries override default interface methods.
         CancellationTokenSource linked = handle.CreateLinkedTokenSource(context.RequestAborted)
             ?? CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, handle.HandleLostToken);
-        _links = [linked, .. _links];
+
+        // The code that cancels HandleLostToken logs the exceptions of this source's callbacks too.
+        _links = [handle.HandleLostToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), _bindingSource), linked, .. _links];
         context.RequestAborted = linked.Token;
     }
 

@@ -52,7 +52,7 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
         // The result is not needed. Reading the configuration prints its warnings, if it has any.
         await store.ReadStoredAsync(cancellationToken);
         IReadOnlyList<ConfigurationRevision> revisions = await writer.GetHistoryAsync(cancellationToken);
-        Dictionary<long, UndoMark> undone = UndoneRevisions.Find(revisions);
+        Dictionary<long, UndoMark> undone = UndoneRevisions.Find(revisions, onlyOwnChange: true);
         if (key is not null)
             revisions = [.. revisions.Where(revision => Lists(revision, key) || IsPossibleMatch(revision, key))];
         if (call.Json)

@@ -15,7 +15,8 @@ internal static class UndoneRevisions
 
     /// <summary>Maps the number of each revision that has the values of an undone change to the revision that undid the change.</summary>
     /// <param name="revisions">The history, newest first.</param>
-    public static Dictionary<long, UndoMark> Find(IReadOnlyList<ConfigurationRevision> revisions)
+    /// <param name="onlyOwnChange">Whether to omit a revision that kept an undone change of an earlier one, but whose own change remains.</param>
+    public static Dictionary<long, UndoMark> Find(IReadOnlyList<ConfigurationRevision> revisions, bool onlyOwnChange = false)
     {
         Dictionary<long, UndoMark> undone = [];
         foreach (ConfigurationRevision later in revisions.Reverse())
@@ -24,7 +25,8 @@ internal static class UndoneRevisions
             if ((later.Undo ?? FromMessage(later, revisions)) is not { } undo || (undo.IsRollback && undone.ContainsKey(undo.First - 1)))
                 continue;
 
-            foreach (ConfigurationRevision revision in revisions.Where(revision => revision.Number >= undo.First && revision.Number < later.Number))
+            long end = onlyOwnChange && !undo.IsRollback ? undo.First + 1 : later.Number;
+            foreach (ConfigurationRevision revision in revisions.Where(revision => revision.Number >= undo.First && revision.Number < end))
                 undone.TryAdd(revision.Number, new(later.Number, undo.WasRejected));
         }
 

@@ -51,7 +51,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_undo_by_a_program_marks_only_the_revisions_that_had_the_change()
+    public async Task An_undo_by_a_program_marks_only_the_revision_that_made_the_change()
     {
         var writer = new ConfigurationWriter(_tool.Client, "/config");
         await writer.SetAsync("A", "1");
@@ -61,7 +61,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
 
         await writer.UndoAsync(change);
 
-        Assert.Equal(["3 by 4", "2 by 4"], await UndoneAsync());
+        Assert.Equal(["2 by 4"], await UndoneAsync());
     }
 
     [Fact]

@@ -224,9 +224,23 @@ public sealed class RolloutTests : HostFixture
 
         await Writer.BeginTransaction().Delete(report).Delete(reports).Delete(reports.Parent).Delete("/shop/a").Delete("/shop").CommitAsync();
 
-        // The reporter pauses after each request, and the source has not reloaded yet.
+        // The reporter pauses before and after its attempt, and the source has not reloaded yet.
         await time.AdvanceToTimerAsync(StatusReporter.Interval);
+        await time.WaitForTimerAsync(StatusReporter.Interval);
         Assert.Null(await Writer.ExistsAsync("/shop"));
+    }
+
+    [Fact]
+    public async Task A_report_inside_a_chroot_that_is_the_root_returns_with_its_parents()
+    {
+        await WriteAsync("/shop/a", "1");
+        using IHost host = NewBuilder($"{Server.ConnectionString}/shop", "/").Build();
+        ZnodePath reports = "/shop/:config-status/%2F";
+        ZnodePath report = reports / Assert.Single(await RecipeFixture.ChildrenAsync(Writer, reports.Value));
+
+        await Writer.BeginTransaction().Delete(report).Delete(reports).Delete(reports.Parent).CommitAsync();
+
+        await RecipeFixture.UntilAsync(async () => await Writer.ExistsAsync(report) is not null, "the report is back");
     }
 
     [Fact]

@@ -50,7 +50,16 @@ internal sealed class ReconnectPipeline(
             return;
 
         // The pipeline gets this failure as the result of its first attempt, and so chooses every delay.
-        (_pipeline, _failedPass) = (Build(AddDefault, timers), pass);
+        try
+        {
+            (_pipeline, _failedPass) = (Build(AddDefault, timers), pass);
+        }
+        catch (Exception e)
+        {
+            // A lack of file descriptors can fail both the pass and the loading of an assembly.
+            await PauseAsync(e);
+        }
+
         Start();
     }
 
@@ -70,10 +79,15 @@ internal sealed class ReconnectPipeline(
             catch (Exception e)
             {
                 // If the application's pipeline gives up, restart it after a fixed delay instead of closing the client.
-                failures.Add("retry pipeline", e.Message);
-                await Task.Delay(RestartDelay, timers, CancellationToken.None);
+                await PauseAsync(e);
             }
         }
+    }
+
+    private Task PauseAsync(Exception failure)
+    {
+        failures.Add("retry pipeline", failure.Message);
+        return Task.Delay(RestartDelay, timers, CancellationToken.None);
     }
 
     private ValueTask AttemptAsync()

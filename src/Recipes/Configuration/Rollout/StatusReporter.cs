@@ -104,20 +104,23 @@ internal sealed class StatusReporter(
         _sent = ([], 0);
         try
         {
-            // The source may not have seen yet that its chroot is gone. A write would create it again, as an empty configuration.
-            if (isDeleted && await WouldRecreateRootAsync(stop))
-            {
-                _watched = Deleted;
-                return true;
-            }
-
-            long czxid = await WriteAsync(data, stop);
+            // The source may not have seen yet that its root is being deleted. Created again as a parent, it would be an empty configuration.
+            bool guardsRoot = isDeleted && source.Root.IsRoot;
+            if (guardsRoot)
+                await RestoreParentsAsync(stop);
+            long czxid = await WriteAsync(data, Ephemeral with { CreateParents = !guardsRoot }, stop);
             _sent = (data, _owner);
             if (Interlocked.Exchange(ref _watched, czxid) != czxid)
                 _ = WatchAsync(czxid, stop);
         }
+        catch (ZnodeNotFoundException) when (isDeleted && source.Root.IsRoot)
+        {
+            _watched = Deleted;
+        }
         catch (CoordinationException e) when (IsTransient(e))
         {
+            if (isDeleted)
+                _watched = Deleted;
             Wake();
         }
         catch (CoordinationException e)
@@ -146,9 +149,14 @@ internal sealed class StatusReporter(
         return report;
     }
 
-    /// <summary>The client presents a missing chroot as a znode with czxid 0.</summary>
-    private async Task<bool> WouldRecreateRootAsync(CancellationToken stop) =>
-        source.Root.IsRoot && !client.WithoutChroot().Chroot.IsRoot && await client.ExistsAsync(source.Root, stop) is null or { Czxid: 0 };
+    /// <summary>Lets a recursive delete finish, and then creates the report's two parents, but never the chroot.</summary>
+    private async Task RestoreParentsAsync(CancellationToken stop)
+    {
+        await Task.Delay(Interval, source.Time, stop);
+        (ICoordinationClient outside, ZnodePath chroot) = client.WithoutChroot();
+        foreach (ZnodePath parent in (ZnodePath[])[_path.Parent.Parent, _path.Parent])
+            await outside.BeginTransaction().Create(chroot / parent.Value[1..], default, new() { Kind = CreateKind.Container }).TryCommitAsync(stop);
+    }
 
     /// <summary>A writer does not wait for an instance without a report, and would miss its rejection.</summary>
     private async Task WatchAsync(long czxid, CancellationToken stop)
@@ -169,7 +177,7 @@ internal sealed class StatusReporter(
     }
 
     /// <returns>The znode's czxid.</returns>
-    private async Task<long> WriteAsync(byte[] data, CancellationToken stop)
+    private async Task<long> WriteAsync(byte[] data, CreateOptions options, CancellationToken stop)
     {
         while (true)
         {
@@ -177,7 +185,7 @@ internal sealed class StatusReporter(
             {
                 ZnodeStat stat = _owner != 0 && _owner == client.Session.Id
                     ? await client.SetAsync(_path, data, expectedVersion: null, stop)
-                    : (await client.CreateAsync(_path, data, Ephemeral, stop)).Stat;
+                    : (await client.CreateAsync(_path, data, options, stop)).Stat;
                 _owner = stat.EphemeralOwner;
                 return stat.Czxid;
             }

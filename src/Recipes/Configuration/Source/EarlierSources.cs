@@ -40,6 +40,16 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         copies?.Dispose();
     }
 
+    /// <summary>Follows a load of a plain builder's own providers.</summary>
+    public void LoadCopies(Func<IConfigurationSource, StoredProvider?> storedBy)
+    {
+        if (Copies?.Load(storedBy) is not { } unobserved)
+            return;
+
+        Copies.Dispose();
+        (Copies, UnknownSource) = (null, unobserved.GetType().Name);
+    }
+
     public IEnumerable<string> Remaining(IEnumerable<string> earlierNames, string? section)
     {
         if (section is null)
@@ -51,13 +61,13 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         if (Providers is not { } providers)
             return UnknownSource is null ? names : [];
 
-        ILookup<bool, string> byContradiction = (
+        IEnumerable<string> agreeing =
             from earlier in providers
             let own = earlier.GetChildKeys([], section).ToArray()
-            let contradicts = own.Length > 0 && Stored.IsContradictedBy(earlier, element)
+            where own.Length > 0 && !Stored.IsContradictedBy(earlier, element)
             from name in own
-            select (contradicts, name)).ToLookup(static pair => pair.contradicts, static pair => pair.name);
-        return names.Except(byContradiction[true].Except(byContradiction[false], StringComparer.OrdinalIgnoreCase), StringComparer.OrdinalIgnoreCase);
+            select name;
+        return names.Intersect(agreeing, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Answers for a key that is not stored, if the source that would supply it must not.</summary>
@@ -66,7 +76,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     {
         value = null;
         if (Stored.Drops(key))
-            return Providers?.Any(earlier => earlier.TryGet(key, out _)) != false;
+            return Providers?.Any(earlier => earlier.TryGet(key, out _)) != false || Copies?.WasHidden(key) == true;
         if (Stored.ElementOf(key) is not { } element)
             return false;
         if (Providers is not { } providers)
@@ -75,7 +85,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         IConfigurationProvider[] suppliers = Array.FindAll(providers, earlier => earlier.TryGet(key, out _));
         IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
         agreeing?.TryGet(key, out value);
-        return agreeing != suppliers.FirstOrDefault();
+        return agreeing != suppliers.FirstOrDefault() || Copies?.WasHidden(key) == true;
     }
 
     /// <summary>Lists the keys of earlier sources at or under a path that read as null because of this provider.</summary>
@@ -87,11 +97,10 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <returns>Why the values must be rejected, or null.</returns>
     public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
     {
-        // The rule also holds once the real providers are known, because the next start must accept the same values.
         if (UnknownSource is not null && ListsIn(values, changed).Where(values.HasObjects).ToArray() is [_, ..] lists)
         {
             return new(OneLine($"The stored list {Name(lists)} has objects, and a plain ConfigurationBuilder cannot show whether the earlier "
-                + $"{UnknownSource} has keys of them. Add that source after this one, or use a ConfigurationManager."));
+                + $"{UnknownSource} has keys for those objects. Add that source after this one, or use a ConfigurationManager."));
         }
 
         using var scope = new SnapshotScope(new() { [provider] = values });

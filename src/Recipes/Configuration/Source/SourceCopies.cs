@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.CommandLine;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
@@ -14,6 +16,8 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed class SourceCopies : IDisposable
 {
+    private static readonly TimeSpan FileLoadTime = TimeSpan.FromSeconds(1);
+
     [ThreadStatic]
     private static bool _isLoadingCopy;
 
@@ -23,14 +27,17 @@ internal sealed class SourceCopies : IDisposable
     private readonly StoredProvider _owner;
     private readonly List<IDisposable> _subscriptions = [];
 
+    /// <summary>A copy loads just before the application's provider, which has the hidden keys of the old file until then.</summary>
+    private ImmutableList<HashSet<string>> _recentlyHidden = [];
+
     /// <summary>Call it before the builder's providers load.</summary>
     /// <param name="position">The index of the owner's source.</param>
     public SourceCopies(IConfigurationBuilder builder, int position, StoredProvider owner)
     {
         (_sources, _position, _owner) = ([.. builder.Sources], position, owner);
-        _providers = [.. _sources.Select((source, index) => source switch
+        _providers = [.. _sources.Select(source => source switch
         {
-            FileConfigurationSource file => CopyOfFile(file, builder, isEarlier: index < position),
+            FileConfigurationSource file => CopyOfFile(file, builder),
             StreamConfigurationSource stream => CopyOfStream(stream, builder),
             ChainedConfigurationSource chained => ViewOf(chained, builder),
             _ => CanCopy(source) ? source.Build(builder) : null,
@@ -40,13 +47,14 @@ internal sealed class SourceCopies : IDisposable
     /// <summary>The copies and the stored providers, in their order.</summary>
     public IEnumerable<IConfigurationProvider> Providers => _providers.OfType<IConfigurationProvider>();
 
-    /// <summary>Any other source can be remote, change unobserved, or hand its latest provider to the application.</summary>
+    /// <summary>Whether a source is local. Another one can change unobserved, or hand its latest provider to the application.</summary>
     public static bool CanCopy(IConfigurationSource source) => source is FileConfigurationSource or StreamConfigurationSource
         or ChainedConfigurationSource or MemoryConfigurationSource or EnvironmentVariablesConfigurationSource or CommandLineConfigurationSource;
 
     /// <summary>Follows a load of the builder's own providers.</summary>
     /// <param name="storedBy">Returns the provider that one of this library's sources has built last, or null for another source.</param>
-    public void Load(Func<IConfigurationSource, StoredProvider?> storedBy)
+    /// <returns>An earlier source whose provider has read its file without its file provider, or null.</returns>
+    public IConfigurationSource? Load(Func<IConfigurationSource, StoredProvider?> storedBy)
     {
         for (int i = 0; i < _sources.Length; i++)
         {
@@ -55,7 +63,12 @@ internal sealed class SourceCopies : IDisposable
             else if (_sources[i] is not StreamConfigurationSource && (i > _position || _sources[i] is not FileConfigurationSource))
                 LoadCopy(_providers[i]!);
         }
+
+        return _sources.Take(_position).OfType<FileConfigurationSource>()
+            .FirstOrDefault(file => !_subscriptions.OfType<ObservedFiles>().Any(files => files.Source == file && files.WasRead));
     }
+
+    public bool WasHidden(string key) => _recentlyHidden is { IsEmpty: false } recent && recent.Any(keys => keys.Contains(key));
 
     public void Dispose() => _subscriptions.ForEach(static subscription => subscription.Dispose());
 
@@ -94,12 +107,12 @@ internal sealed class SourceCopies : IDisposable
     }
 
     /// <summary>The copy does not watch the file, because it would then change before or after the application's provider.</summary>
-    private IConfigurationProvider CopyOfFile(FileConfigurationSource source, IConfigurationBuilder builder, bool isEarlier)
+    private IConfigurationProvider CopyOfFile(FileConfigurationSource source, IConfigurationBuilder builder)
     {
         (bool reloads, source.ReloadOnChange) = (source.ReloadOnChange, false);
         IConfigurationProvider copy = source.Build(builder);
         source.ReloadOnChange = reloads;
-        if (isEarlier && source.FileProvider is not null)
+        if (source.FileProvider is not null)
             _subscriptions.Add(new ObservedFiles(source, () => OnFileRead(copy)));
         return copy;
     }
@@ -113,11 +126,25 @@ internal sealed class SourceCopies : IDisposable
 
     private void OnFileRead(IConfigurationProvider copy)
     {
-        if (_isLoadingCopy)
-            return;
-
+        if (_owner.State.HasStarted && _owner.Values.HasLists)
+            _ = KeepHiddenAsync();
         LoadCopy(copy);
         OnChanged();
+    }
+
+    private async Task KeepHiddenAsync()
+    {
+        HashSet<string> keys;
+        using (new SnapshotScope())
+            keys = new(_owner.Values.Lists.SelectMany(_owner.Earlier.HiddenAt), StringComparer.OrdinalIgnoreCase);
+        if (keys.Count == 0)
+            return;
+
+        ImmutableInterlocked.Update(ref _recentlyHidden, recent => recent.Add(keys));
+        await LeaveContext.Now();
+        await Task.Delay(FileLoadTime, _owner.Settings.Time);
+        ImmutableInterlocked.Update(ref _recentlyHidden, recent => recent.Remove(keys));
+        _owner.RequestReview(notify: true);
     }
 
     /// <summary>A change can hide other keys, or end the conflict for which a list was rejected.</summary>
@@ -130,17 +157,34 @@ internal sealed class SourceCopies : IDisposable
     /// <summary>Reports when a source's provider is about to read its file.</summary>
     private sealed class ObservedFiles : IFileProvider, IDisposable
     {
-        private readonly FileConfigurationSource _source;
         private readonly IFileProvider _files;
         private volatile Action? _beforeRead;
 
-        public ObservedFiles(FileConfigurationSource source, Action beforeRead) =>
-            (_source, _files, _beforeRead, source.FileProvider) = (source, source.FileProvider!, beforeRead, this);
+        public ObservedFiles(FileConfigurationSource source, Action beforeRead)
+        {
+            // A builder can be built several times.
+            _files = source.FileProvider!;
+            while (_files is ObservedFiles { _beforeRead: null } disposed)
+                _files = disposed._files;
+            (Source, _beforeRead, source.FileProvider) = (source, beforeRead, this);
+        }
+
+        public FileConfigurationSource Source { get; }
+
+        public bool WasRead { get; private set; }
 
         public IFileInfo GetFileInfo(string subpath)
         {
+            if (_isLoadingCopy)
+                return _files.GetFileInfo(subpath);
+
+            // The first read is that of a new provider, so it does not concern the copies of earlier builds.
+            IFileProvider files = _files;
+            while (!WasRead && files is ObservedFiles earlier && earlier.WasRead)
+                files = earlier._files;
+            WasRead = true;
             _beforeRead?.Invoke();
-            return _files.GetFileInfo(subpath);
+            return files.GetFileInfo(subpath);
         }
 
         public IDirectoryContents GetDirectoryContents(string subpath) => _files.GetDirectoryContents(subpath);
@@ -150,8 +194,8 @@ internal sealed class SourceCopies : IDisposable
         public void Dispose()
         {
             _beforeRead = null;
-            if (_source.FileProvider == this)
-                _source.FileProvider = _files;
+            if (Source.FileProvider == this)
+                Source.FileProvider = _files;
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
@@ -128,12 +129,51 @@ public sealed class PlainBuilderTests : HostFixture
         await File.WriteAllTextAsync(Fallback, before);
         using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback));
         await File.WriteAllTextAsync(Fallback, after);
-        List<string?> seen = [];
-        using IDisposable listener = ChangeToken.OnChange(root.GetReloadToken, () => seen.Add(root["L:0:Roles:0"]));
+        ConcurrentQueue<string?> seen = [];
+        using IDisposable listener = ChangeToken.OnChange(root.GetReloadToken, () => seen.Enqueue(root["L:0:Roles:0"]));
 
         root.Providers.First().Load();
 
-        Assert.Equal([role], seen);
+        Assert.Equal(role, seen.First());
+    }
+
+    [Fact]
+    public async Task A_key_stays_hidden_between_the_load_of_the_copy_and_that_of_the_file()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, Eve);
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback));
+        await File.WriteAllTextAsync(Fallback, "{}");
+        FileConfigurationSource source = ((FileConfigurationProvider)root.Providers.First()).Source;
+
+        source.FileProvider!.GetFileInfo(source.Path!);
+
+        Assert.Empty(root.GetSection("L:0:Roles").GetChildren());
+        Assert.Null(root["L:0:Roles:0"]);
+    }
+
+    [Fact]
+    public async Task A_second_build_does_not_change_the_first()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, BobWithRole);
+        IConfigurationBuilder builder = new ConfigurationBuilder().AddJsonFile(Fallback);
+        using ConfigurationRoot first = Build(builder);
+        await File.WriteAllTextAsync(Fallback, Eve);
+
+        using var second = (ConfigurationRoot)builder.Build();
+
+        Assert.Equal(("0:Name=bob 0:Roles:0=own", "0:Name=bob"), (Show(first), Show(second)));
+    }
+
+    [Fact]
+    public async Task A_file_source_that_reads_by_itself_counts_as_unknown()
+    {
+        await WriteAsync("/config", Bob);
+
+        Exception refusal = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(new OwnFile { Path = "own" })));
+
+        Assert.Contains(nameof(OwnFile), refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -180,6 +220,15 @@ public sealed class PlainBuilderTests : HostFixture
         ReloadDelay = TimeSpan.Zero,
         Dependencies = { SharedClient = Writer },
     };
+
+    private sealed class OwnFile : FileConfigurationSource
+    {
+        public override IConfigurationProvider Build(IConfigurationBuilder builder)
+        {
+            EnsureDefaults(builder);
+            return new Vault().Build(builder);
+        }
+    }
 
     private sealed class Vault : IConfigurationSource
     {
