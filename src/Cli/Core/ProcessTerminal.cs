@@ -61,17 +61,6 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
 
     public override IDisposable OnInterrupt(CancellationTokenSource source) => new Signals(this, source);
 
-    // On Linux, .NET parses all of them for its first certificate chain, whatever the chain trusts. It reads these variables from the C
-    // library, so child processes still get the user's values from Variables.
-    public override void SkipSystemAuthorities()
-    {
-        if (!OperatingSystem.IsLinux())
-            return;
-
-        _ = SetVariable([.. "SSL_CERT_FILE\0"u8], [0], overwrite: 1);
-        _ = SetVariable([.. "SSL_CERT_DIR\0"u8], [0], overwrite: 1);
-    }
-
     public override async Task<string?> ReadLineAsync(bool hidden, CancellationToken cancellationToken)
     {
         if (!IsInputTerminal)
@@ -134,9 +123,6 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
 
     [DllImport("libc", EntryPoint = "poll")]
     private static extern int Poll(ref PollDescriptor descriptor, nuint count, int timeout);
-
-    [DllImport("libc", EntryPoint = "setenv")]
-    private static extern int SetVariable(byte[] name, byte[] value, int overwrite);
 
     [StructLayout(LayoutKind.Sequential)]
     private struct PollDescriptor

@@ -59,11 +59,6 @@ internal class Terminal
     /// <summary>Cancels the token source on SIGINT or SIGTERM, until the result is disposed. A second signal ends the process.</summary>
     public virtual IDisposable? OnInterrupt(CancellationTokenSource source) => null;
 
-    /// <summary>Keeps the process from loading the system's certificate authorities, if it has not loaded them yet.</summary>
-    public virtual void SkipSystemAuthorities()
-    {
-    }
-
     /// <summary>Reads a key for the line editor. Ctrl+C is returned as an ordinary key, and the end of the input as Ctrl+D.</summary>
     public virtual async Task<ConsoleKeyInfo> ReadKeyAsync(CancellationToken cancellationToken)
     {

@@ -285,8 +285,6 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
         ClientSettings.Validate(settings);
         IgnoredOptions.CheckConnection(request.Flags, settings, output);
-        if (settings.TlsCa is not null)
-            terminal.SkipSystemAuthorities();
         if (settings is { TlsKeyPassword: null, TlsKeyPasswordFile: { } keyFile })
             settings = settings with { TlsKeyPassword = await ReadSecretAsync(terminal, keyFile, cancellationToken) };
         if (settings is { User: null } && request.Flags.PasswordFile is not null)
