@@ -139,12 +139,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
         var provider = new CoordinationConfigurationProvider(this, Hosted is null ? StartPolicy.WithoutHost(this, builder) : null, builder as IConfigurationRoot);
         provider.Earlier.IsBeingAdded = Hosted is null && builder is IConfigurationRoot && builder.Sources.LastOrDefault() == this;
         if (builder is not IConfigurationRoot && builder.Sources.IndexOf(this) is >= 0 and var position)
-        {
-            provider.Earlier.UnknownSource = builder.Sources.Take(position)
-                .FirstOrDefault(static other => other is not CoordinationConfigurationSource && !SourceCopies.CanCopy(other))?.GetType().Name;
-            provider.Earlier.Copies = provider.Earlier.UnknownSource is null ? new(builder, position, provider) : null;
-        }
-
+            provider.Earlier.Copies = new(builder, position, provider);
         return provider;
     }
 

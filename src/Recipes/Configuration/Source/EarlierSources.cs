@@ -20,7 +20,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
     public SourceCopies? Copies { get; set; }
 
-    /// <summary>The type of an earlier source of a plain builder that cannot be copied, or null. No element then takes an earlier key.</summary>
+    /// <summary>The type of an earlier source of a plain builder whose keys are not known, or null. No element then takes an earlier key.</summary>
     public string? UnknownSource { get; set; }
 
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
@@ -100,7 +100,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         if (UnknownSource is not null && ListsIn(values, changed).Where(values.HasObjects).ToArray() is [_, ..] lists)
         {
             return new(OneLine($"The stored list {Name(lists)} has objects, and a plain ConfigurationBuilder cannot show whether the earlier "
-                + $"{UnknownSource} has keys for those objects. Add that source after this one, or use a ConfigurationManager."));
+                + $"{UnknownSource} has keys for those objects. Call AddCoordination after you add that source, or use a ConfigurationManager."));
         }
 
         using var scope = new SnapshotScope(new() { [provider] = values });

@@ -3,29 +3,31 @@ using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.CommandLine;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
+using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.Configuration.Memory;
-using Microsoft.Extensions.FileProviders;
 using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes;
 
 /// <summary>Stands in for the other providers of a plain configuration builder, which shows a source only the other sources.</summary>
 /// <remarks>
-/// Each local source is built a second time, and the copy loads whenever the application's provider does. A host that knows the real providers
-/// ends the use of the copies.
+/// A local source is built a second time, and the copy loads whenever the application's provider does. Another source is not, because its copy
+/// could take over a refresh handle of the application, so it needs a <see cref="ProviderRecorder"/>. A host that knows the real providers ends
+/// the use of the copies.
 /// </remarks>
 internal sealed class SourceCopies : IDisposable
 {
     private static readonly TimeSpan FileLoadTime = TimeSpan.FromSeconds(1);
-
-    [ThreadStatic]
-    private static bool _isLoadingCopy;
 
     private readonly IConfigurationSource[] _sources;
     private readonly IConfigurationProvider?[] _providers;
     private readonly int _position;
     private readonly StoredProvider _owner;
     private readonly List<IDisposable> _subscriptions = [];
+    private readonly List<ObservedFiles> _observed = [];
+
+    /// <summary>The providers that show the application's own values, and so need no load.</summary>
+    private readonly List<IConfigurationProvider> _real = [];
 
     /// <summary>A copy loads just before the application's provider, which has the hidden keys of the old file until then.</summary>
     private ImmutableList<HashSet<string>> _recentlyHidden = [];
@@ -35,57 +37,74 @@ internal sealed class SourceCopies : IDisposable
     public SourceCopies(IConfigurationBuilder builder, int position, StoredProvider owner)
     {
         (_sources, _position, _owner) = ([.. builder.Sources], position, owner);
-        _providers = [.. _sources.Select(source => source switch
+        ProviderRecorder? recorder = _sources.OfType<ProviderRecorder>().FirstOrDefault();
+        _providers = [.. _sources.Select((source, i) => source switch
         {
+            _ when recorder?.ProviderAt(i) is { } real => real as StoredProvider ?? Watch(real),
             FileConfigurationSource file => CopyOfFile(file, builder),
             StreamConfigurationSource stream => CopyOfStream(stream, builder),
-            ChainedConfigurationSource chained => ViewOf(chained, builder),
-            _ => CanCopy(source) ? source.Build(builder) : null,
+            ChainedConfigurationSource => Watch(source.Build(builder)),
+            _ => HasSureCopy(source) ? source.Build(builder) : null,
         })];
     }
 
-    /// <summary>The copies and the stored providers, in their order.</summary>
+    /// <summary>The copies, the recorded providers and the stored providers, in their order.</summary>
     public IEnumerable<IConfigurationProvider> Providers => _providers.OfType<IConfigurationProvider>();
 
-    /// <summary>Whether a source is local. Another one can change unobserved, or hand its latest provider to the application.</summary>
-    public static bool CanCopy(IConfigurationSource source) => source is FileConfigurationSource or StreamConfigurationSource
-        or ChainedConfigurationSource or MemoryConfigurationSource or EnvironmentVariablesConfigurationSource or CommandLineConfigurationSource;
+    /// <summary>Whether a source is known to be local, and to change only where its copy can follow.</summary>
+    public static bool HasSureCopy(IConfigurationSource source) => source is FileConfigurationSource file
+        ? file.GetType() == typeof(JsonConfigurationSource) && (file.FileProvider is null || ObservedFiles.CanReplace(file.FileProvider))
+        : source is StreamConfigurationSource or ChainedConfigurationSource or MemoryConfigurationSource or EnvironmentVariablesConfigurationSource
+            or CommandLineConfigurationSource;
 
     /// <summary>Follows a load of the builder's own providers.</summary>
     /// <param name="storedBy">Returns the provider that one of this library's sources has built last, or null for another source.</param>
-    /// <returns>An earlier source whose provider has read its file without its file provider, or null.</returns>
+    /// <returns>An earlier source whose keys are not known, or null.</returns>
     public IConfigurationSource? Load(Func<IConfigurationSource, StoredProvider?> storedBy)
     {
         for (int i = 0; i < _sources.Length; i++)
         {
+            ObservedFiles? files = i < _position ? _observed.Find(files => files.Source == _sources[i]) : null;
             if (_providers[i] is null or StoredProvider)
                 _providers[i] ??= storedBy(_sources[i]);
-            else if (_sources[i] is not StreamConfigurationSource && (i > _position || _sources[i] is not FileConfigurationSource))
+            else if (files is { WasRead: false })
+                _providers[i] = null; // The provider reads without its file provider.
+            else if (files is null && !_real.Contains(_providers[i]!) && _sources[i] is not StreamConfigurationSource)
                 LoadCopy(_providers[i]!);
         }
 
-        return _sources.Take(_position).OfType<FileConfigurationSource>()
-            .FirstOrDefault(file => !_subscriptions.OfType<ObservedFiles>().Any(files => files.Source == file && files.WasRead));
+        return _sources.Where((_, i) => i < _position && _providers[i] is null).FirstOrDefault();
     }
 
     public bool WasHidden(string key) => _recentlyHidden is { IsEmpty: false } recent && recent.Any(keys => keys.Contains(key));
 
-    public void Dispose() => _subscriptions.ForEach(static subscription => subscription.Dispose());
+    public void Dispose()
+    {
+        _subscriptions.ForEach(static subscription => subscription.Dispose());
+        _observed.ForEach(static files => files.Stop());
+    }
 
+    /// <summary>Ignores errors. The application's provider reads the same content, and reports them.</summary>
     private static void LoadCopy(IConfigurationProvider copy)
     {
-        _isLoadingCopy = true;
+        FileConfigurationSource? source = (copy as FileConfigurationProvider)?.Source;
+        Action<FileLoadExceptionContext>? handler = source?.OnLoadException;
+        if (handler is not null)
+            source!.OnLoadException = error => (error.Provider == copy ? null : handler)?.Invoke(error);
+        ObservedFiles.IsUnobserved = true;
         try
         {
             copy.Load();
         }
         catch (Exception)
         {
-            // The application's provider reads the same content, and reports the error.
+            // The copy keeps its values.
         }
         finally
         {
-            _isLoadingCopy = false;
+            ObservedFiles.IsUnobserved = false;
+            if (handler is not null)
+                source!.OnLoadException = handler;
         }
     }
 
@@ -107,21 +126,24 @@ internal sealed class SourceCopies : IDisposable
     }
 
     /// <summary>The copy does not watch the file, because it would then change before or after the application's provider.</summary>
-    private IConfigurationProvider CopyOfFile(FileConfigurationSource source, IConfigurationBuilder builder)
+    /// <returns>Null if the application's provider can reload unobserved.</returns>
+    private IConfigurationProvider? CopyOfFile(FileConfigurationSource source, IConfigurationBuilder builder)
     {
         (bool reloads, source.ReloadOnChange) = (source.ReloadOnChange, false);
         IConfigurationProvider copy = source.Build(builder);
         source.ReloadOnChange = reloads;
-        if (source.FileProvider is not null)
-            _subscriptions.Add(new ObservedFiles(source, () => OnFileRead(copy)));
+        if (ObservedFiles.TryInstall(source, () => OnFileRead(copy)) is not { } files)
+            return reloads || source.FileProvider is null ? null : copy;
+
+        _observed.Add(files);
         return copy;
     }
 
-    private IConfigurationProvider ViewOf(ChainedConfigurationSource source, IConfigurationBuilder builder)
+    private IConfigurationProvider Watch(IConfigurationProvider real)
     {
-        IConfigurationProvider view = source.Build(builder);
-        _subscriptions.Add(ChangeToken.OnChange(view.GetReloadToken, OnChanged));
-        return view;
+        _real.Add(real);
+        _subscriptions.Add(ChangeToken.OnChange(real.GetReloadToken, OnChanged));
+        return real;
     }
 
     private void OnFileRead(IConfigurationProvider copy)
@@ -152,50 +174,5 @@ internal sealed class SourceCopies : IDisposable
     {
         if (_owner.State.HasStarted && (_owner.Values.HasLists || _owner.IsStale))
             _owner.RequestReview(notify: false);
-    }
-
-    /// <summary>Reports when a source's provider is about to read its file.</summary>
-    private sealed class ObservedFiles : IFileProvider, IDisposable
-    {
-        private readonly IFileProvider _files;
-        private volatile Action? _beforeRead;
-
-        public ObservedFiles(FileConfigurationSource source, Action beforeRead)
-        {
-            // A builder can be built several times.
-            _files = source.FileProvider!;
-            while (_files is ObservedFiles { _beforeRead: null } disposed)
-                _files = disposed._files;
-            (Source, _beforeRead, source.FileProvider) = (source, beforeRead, this);
-        }
-
-        public FileConfigurationSource Source { get; }
-
-        public bool WasRead { get; private set; }
-
-        public IFileInfo GetFileInfo(string subpath)
-        {
-            if (_isLoadingCopy)
-                return _files.GetFileInfo(subpath);
-
-            // The first read is that of a new provider, so it does not concern the copies of earlier builds.
-            IFileProvider files = _files;
-            while (!WasRead && files is ObservedFiles earlier && earlier.WasRead)
-                files = earlier._files;
-            WasRead = true;
-            _beforeRead?.Invoke();
-            return files.GetFileInfo(subpath);
-        }
-
-        public IDirectoryContents GetDirectoryContents(string subpath) => _files.GetDirectoryContents(subpath);
-
-        public IChangeToken Watch(string filter) => _files.Watch(filter);
-
-        public void Dispose()
-        {
-            _beforeRead = null;
-            if (Source.FileProvider == this)
-                Source.FileProvider = _files;
-        }
     }
 }

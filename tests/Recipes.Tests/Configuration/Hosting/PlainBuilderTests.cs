@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Text;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.FileProviders;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Primitives;
 
@@ -15,6 +17,7 @@ public sealed class PlainBuilderTests : HostFixture
     private const string Bob = """{"L":[{"Name":"bob"}]}""";
     private const string BobWithRole = """{"L":[{"Name":"bob","Roles":["own"]}]}""";
     private const string Eve = """{"L":[{"Name":"eve","Roles":["admin"]}]}""";
+    private const string EveWithPassword = """{"L":[{"Name":"eve","Password":"x"}]}""";
 
     [Theory]
     [InlineData("file")]
@@ -22,6 +25,8 @@ public sealed class PlainBuilderTests : HostFixture
     [InlineData("memory")]
     [InlineData("chain")]
     [InlineData("root")]
+    [InlineData("vault")]
+    [InlineData("other files")]
     public async Task An_element_gets_keys_only_from_one_that_does_not_contradict_it(string kind)
     {
         await WriteAsync("/config", Bob);
@@ -36,6 +41,7 @@ public sealed class PlainBuilderTests : HostFixture
             await File.WriteAllTextAsync(Fallback, local);
             await WriteAsync("/earlier", local);
             using var inner = (ConfigurationRoot)new ConfigurationBuilder().AddJsonFile(Fallback).Build();
+            using var folder = new PhysicalFileProvider(Path.GetDirectoryName(Fallback)!);
             var builder = new ConfigurationBuilder();
             using ConfigurationRoot root = Build(kind switch
             {
@@ -43,33 +49,131 @@ public sealed class PlainBuilderTests : HostFixture
                 "stream" => builder.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(local))),
                 "memory" => builder.AddInMemoryCollection(inner.AsEnumerable().Where(static pair => pair.Value is not null)),
                 "chain" => builder.AddConfiguration(inner),
+                "vault" => builder.Add(new Vault(local)),
+                "other files" => builder.AddJsonFile(new CompositeFileProvider(folder), Path.GetFileName(Fallback), optional: false, reloadOnChange: true),
                 _ => builder.Add(Stored("/earlier")),
             });
             return Show(root);
         }
     }
 
+    [Theory]
+    [InlineData("{}", Bob, "0:Name=bob")]
+    [InlineData("""{"L":[{"Password":"x"}]}""", Bob, "0:Name=bob 0:Password=x")]
+    [InlineData("""{"L":[{"Name":"eve"},{"Name":"amy","Password":"x"}]}""", Bob, "0:Name=bob")]
+    [InlineData("""{"L":[{"Args":{"Key":"x"}}]}""", """{"L":[{"Name":"bob","Args":{"Url":"u"}}]}""", "0:Args:Key=x 0:Args:Url=u 0:Name=bob")]
+    [InlineData("""{"L":[{"Name":"eve","Args":{"Url":"v"}}]}""", """{"L":[{"Name":"bob","Args":{"Url":"u"}}]}""", "0:Args:Url=u 0:Name=bob")]
+    [InlineData("""{"L":[{"Name":"eve","Password":"x"}]}""", """{"L":["bob"]}""", "0=bob")]
+    [InlineData("""{"L":[{"Name":"bob","Password":"x"}]}""", Bob, "0:Name=bob 0:Password=x")]
+    [InlineData("""{"L":["eve"]}""", Bob, "0:Name=bob")]
+    public async Task An_unknown_source_is_built_once_and_combines_as_in_a_host(string local, string stored, string expected)
+    {
+        await WriteAsync("/config", stored);
+        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"bob"}]}""");
+        var vault = new Vault(local);
+        using var manager = new ConfigurationManager();
+        ((IConfigurationBuilder)manager).AddJsonFile(Fallback).Add(new Vault(local)).Add(Stored("/config"));
+
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback).Add(vault));
+
+        Assert.Equal((expected, expected, 1), (Show(manager), Show(root), vault.Builds));
+        Assert.Equal(manager["L:0:Password"], root["L:0:Password"]);
+    }
+
     [Fact]
-    public async Task After_an_unknown_source_a_list_of_objects_is_rejected_and_the_source_is_built_once()
+    public async Task A_source_that_is_inserted_afterwards_makes_a_list_of_objects_invalid()
     {
         await WriteAsync("/config", """{"A":1,"L":["bob"]}""");
-        var vault = new Vault();
-        using ConfigurationRoot root = Build(new ConfigurationBuilder().Add(vault));
-        Assert.Equal(("0=bob", null, "vault"), (Show(root), root["L:0:Password"], root["Other"]));
+        IConfigurationBuilder builder = AddStored(new ConfigurationBuilder());
+        builder.Sources.Insert(0, new Vault(EveWithPassword));
+        using var root = (ConfigurationRoot)builder.Build();
+        Assert.Equal(("0=bob", null), (Show(root), root["L:0:Password"]));
 
         await WriteAsync("/config", """{"A":2,"L":[{"Name":"bob"}]}""");
 
         await UntilAsync(() => HostConfiguration.FindIn(root).Single().IsStale, "the change is rejected");
-        Assert.Equal(("0=bob", "1", 1), (Show(root), root["A"], vault.Builds));
-        Exception refusal = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(vault)));
-        Assert.Matches("'L'.*Vault.*ConfigurationManager", refusal.Message);
+        Assert.Equal(("0=bob", "1"), (Show(root), root["A"]));
+        Assert.Matches("'L'.*Vault.*Call AddCoordination after", Assert.Throws<InvalidOperationException>(builder.Build).Message);
+    }
+
+    [Fact]
+    public async Task A_builder_keeps_its_sources_while_and_after_it_builds_even_if_one_throws()
+    {
+        await WriteAsync("/config", Bob);
+        var vault = new Vault("{}");
+        IConfigurationBuilder builder = AddStored(new ConfigurationBuilder().AddInMemoryCollection().Add(vault).AddEnvironmentVariables());
+        IConfigurationSource[] sources = [.. builder.Sources];
+
+        vault.OnBuild = () => throw new TimeoutException();
+        Assert.Throws<TimeoutException>(builder.Build);
+        vault.OnBuild = () => Assert.Equal(sources, builder.Sources);
+        using var root = (ConfigurationRoot)builder.Build();
+
+        Assert.Equal(sources, builder.Sources);
+        Assert.IsType<MemoryConfigurationProvider>(root.Providers.First());
+    }
+
+    [Fact]
+    public async Task A_recorded_provider_that_reloads_ends_a_conflict()
+    {
+        await WriteAsync("/config", "{}");
+        await File.WriteAllTextAsync(Fallback, EveWithPassword);
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().Add(new Vault("{}")).AddJsonFile(Fallback));
+        await WriteAsync("/config", Bob);
+        await UntilAsync(() => HostConfiguration.FindIn(root).Single().IsStale, "the change is rejected");
+
+        await File.WriteAllTextAsync(Fallback, BobWithRole);
+        root.Providers.OfType<JsonConfigurationProvider>().Single().Load();
+
+        await UntilAsync(() => Show(root) == "0:Name=bob 0:Roles:0=own", "the list applies");
+    }
+
+    [Fact]
+    public async Task Beside_an_unknown_source_defaults_apply_and_a_file_is_still_compared()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, Eve);
+
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(Fallback).Add(new Vault("""{"L":[{"Args":{"Key":"x"}}]}""")));
+
+        Assert.Equal("0:Args:Key=x 0:Name=bob", Show(root));
+        Assert.Equal("default", root.GetSection("L").Get<User[]>()!.Single().Password);
+    }
+
+    [Fact]
+    public async Task A_file_provider_keeps_its_type()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, Eve);
+        using var folder = new PhysicalFileProvider(Path.GetDirectoryName(Fallback)!);
+        var composite = new CompositeFileProvider(folder);
+        string name = Path.GetFileName(Fallback);
+
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().AddJsonFile(folder, name, false, false).AddJsonFile(composite, name, false, false));
+
+        IFileProvider?[] files = [.. root.Providers.OfType<FileConfigurationProvider>().Select(static provider => provider.Source.FileProvider)];
+        Assert.Equal(folder.Root, ((PhysicalFileProvider)files[0]!).Root);
+        Assert.Same(composite, files[1]);
+        Assert.Equal("0:Name=bob", Show(root));
+    }
+
+    [Fact]
+    public async Task The_error_handler_of_a_file_runs_once()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, "{");
+        int calls = 0;
+
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().SetFileLoadExceptionHandler(error => error.Ignore = ++calls > 0).AddJsonFile(Fallback));
+
+        Assert.Equal(1, calls);
     }
 
     [Fact]
     public async Task An_unknown_source_that_comes_later_adds_its_keys()
     {
         await WriteAsync("/config", Bob);
-        var vault = new Vault();
+        var vault = new Vault(EveWithPassword);
 
         using var root = (ConfigurationRoot)new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(["--L:0:Role=reader"])
             .Add(Stored("/config")).Add(vault).Build();
@@ -167,12 +271,15 @@ public sealed class PlainBuilderTests : HostFixture
     }
 
     [Fact]
-    public async Task A_file_source_that_reads_by_itself_counts_as_unknown()
+    public async Task A_file_source_that_reads_by_itself_is_compared_or_else_counts_as_unknown()
     {
         await WriteAsync("/config", Bob);
+        IConfigurationBuilder builder = new ConfigurationBuilder().Add(new OwnFile { Path = "own" }).Add(Stored("/config"));
 
-        Exception refusal = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(new OwnFile { Path = "own" })));
+        Exception conflict = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(new OwnFile { Path = "own" })));
+        Exception refusal = Assert.Throws<InvalidOperationException>(builder.Build);
 
+        Assert.Contains("'L:0:Password'", conflict.Message, StringComparison.Ordinal);
         Assert.Contains(nameof(OwnFile), refusal.Message, StringComparison.Ordinal);
     }
 
@@ -205,39 +312,49 @@ public sealed class PlainBuilderTests : HostFixture
         Assert.Equal(("0:Name=bob", null), (Show(root), root["L:0:Password"]));
     }
 
-    private static string Show(ConfigurationRoot configuration) => string.Join(' ', configuration.GetSection("L").AsEnumerable(makePathsRelative: true)
+    private static string Show(IConfiguration configuration) => string.Join(' ', configuration.GetSection("L").AsEnumerable(makePathsRelative: true)
         .Where(static pair => !string.IsNullOrEmpty(pair.Value)).Select(static pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal));
 
-    private ConfigurationRoot Build(IConfigurationBuilder builder) => (ConfigurationRoot)builder.Add(Stored("/config")).Build();
+    private ConfigurationRoot Build(IConfigurationBuilder builder) => (ConfigurationRoot)AddStored(builder).Build();
+
+    private IConfigurationBuilder AddStored(IConfigurationBuilder builder) => builder.AddCoordination(Server.ConnectionString, "/config", Configure);
+
+    private CoordinationConfigurationSource Stored(string root)
+    {
+        var source = new CoordinationConfigurationSource { ConnectionString = Server.ConnectionString, Root = root };
+        Configure(source);
+        return source;
+    }
 
     /// <summary>The sources share a client, because a builder does not dispose the providers of a build that fails.</summary>
-    private CoordinationConfigurationSource Stored(string root) => new()
-    {
-        ConnectionString = Server.ConnectionString,
-        Root = root,
-        Layout = ConfigurationLayout.JsonDocument,
-        ConnectTimeout = Hang.Limit,
-        ReloadDelay = TimeSpan.Zero,
-        Dependencies = { SharedClient = Writer },
-    };
+    private void Configure(CoordinationConfigurationSource source) => (source.Layout, source.ConnectTimeout, source.ReloadDelay, source.Dependencies.SharedClient) =
+        (ConfigurationLayout.JsonDocument, Hang.Limit, TimeSpan.Zero, Writer);
 
     private sealed class OwnFile : FileConfigurationSource
     {
         public override IConfigurationProvider Build(IConfigurationBuilder builder)
         {
             EnsureDefaults(builder);
-            return new Vault().Build(builder);
+            return new Vault(EveWithPassword).Build(builder);
         }
     }
 
-    private sealed class Vault : IConfigurationSource
+    private sealed class User
+    {
+        public string? Password { get; set; } = "default";
+    }
+
+    private sealed class Vault(string json) : IConfigurationSource
     {
         public int Builds { get; private set; }
+
+        public Action? OnBuild { get; set; }
 
         public IConfigurationProvider Build(IConfigurationBuilder builder)
         {
             Builds++;
-            return new MemoryConfigurationSource { InitialData = [new("L:0:Name", "eve"), new("L:0:Password", "x"), new("Other", "vault")] }.Build(builder);
+            OnBuild?.Invoke();
+            return new JsonStreamConfigurationSource { Stream = new MemoryStream(Encoding.UTF8.GetBytes(json)) }.Build(builder);
         }
     }
 }
