@@ -3,8 +3,11 @@ using System.Reactive.Linq;
 using Coordination.Client;
 using Coordination.Recipes;
 using Coordination.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Integrations.Tests;
 
@@ -245,6 +248,28 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
 
         string warning = Assert.Single(_app.Services.GetFakeLogCollector().GetSnapshot(), static record => record.Id.Id == 3012).Message;
         Assert.Matches("/locks/orders/90 .*/nested", warning);
+    }
+
+    [Fact]
+    public async Task A_throwing_callback_does_not_reach_the_timer_of_a_request_timeout()
+    {
+        using var timeout = new CancellationTokenSource();
+        WebApplicationBuilder builder = LockedApplication.NewBuilder();
+        builder.AddCoordination(_app.Link.ConnectionString);
+        await using WebApplication app = builder.Build();
+        app.Use((context, next) =>
+        {
+            context.RequestAborted = timeout.Token;
+            return next(context);
+        });
+        app.MapGet("/", async (CancellationToken ct) =>
+        {
+            using CancellationTokenRegistration callback = ct.Register(static () => throw new InvalidOperationException());
+            return (await Record.ExceptionAsync(timeout.CancelAsync))?.Message ?? $"Canceled: {ct.IsCancellationRequested}";
+        }).RequireLock("timed");
+        await app.StartAsync();
+
+        Assert.Equal("Canceled: True", await _app.Http.GetStringAsync(app.Urls.Single()));
     }
 
     [Fact]

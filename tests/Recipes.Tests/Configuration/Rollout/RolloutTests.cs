@@ -231,6 +231,26 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
+    public async Task A_deleted_report_waits_for_a_recursive_delete_to_finish()
+    {
+        await WriteAsync("/shop/a", "1");
+        var time = new ObservedTimeProvider();
+        using IHost host = NewBuilder(
+            $"{Server.ConnectionString}/shop", "/", configure: source => (source.Dependencies.Time, source.ReloadDelay) = (time, TimeSpan.FromMinutes(1))).Build();
+        ZnodePath reports = "/shop/:config-status/%2F";
+        ZnodePath report = reports / Assert.Single(await RecipeFixture.ChildrenAsync(Writer, reports.Value));
+        await time.AdvanceToTimerAsync(StatusReporter.Interval);
+
+        await Writer.BeginTransaction().Delete(report).CommitAsync();
+        await time.WaitForTimerAsync(StatusReporter.Interval);
+        await Writer.BeginTransaction().Delete(reports).Delete(reports.Parent).Delete("/shop/a").Delete("/shop").CommitAsync();
+
+        await time.AdvanceToTimerAsync(StatusReporter.Interval);
+        await time.WaitForTimerAsync(StatusReporter.Interval);
+        Assert.Null(await Writer.ExistsAsync("/shop"));
+    }
+
+    [Fact]
     public async Task A_report_inside_a_chroot_that_is_the_root_returns_with_its_parents()
     {
         await WriteAsync("/shop/a", "1");
