@@ -86,8 +86,8 @@ internal sealed class ServeCommand : CliCommand
         catch (Exception e)
         {
             code = ExitCode.Of(e);
-            bool isClientPort = e.Message.Contains("client port", StringComparison.Ordinal);
-            string advice = code == ExitCodes.AddressRefused && file is null && isClientPort ? " Choose another port with --port." : "";
+            bool hasOnlyClientPort = file is null && !call.Definitions.Any();
+            string advice = code == ExitCodes.AddressRefused && hasOnlyClientPort ? " Choose another port with --port." : "";
             throw new CliException(code, code == ExitCodes.Unexpected ? e.ToString() : e.Message.TrimEnd('.') + "." + advice, e);
         }
 
