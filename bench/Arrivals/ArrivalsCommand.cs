@@ -17,10 +17,8 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
     /// <summary>Redis reads little from each connection between two fsyncs, so one connection limits it on a slow disk.</summary>
     private const int RedisPool = 8;
 
+    /// <summary>Redis comes before the plain server, which also runs at a rate that depends on Redis's.</summary>
     private static readonly string[] Systems = ["coordination", "apache", "etcd", "one-server", "redis", "plain"];
-
-    /// <summary>Whether the plain server takes turns with Redis.</summary>
-    private bool IsBesideRedis { get; init; }
 
     /// <summary>The program of the plain server for a released SDK, or null for the current build.</summary>
     private string? ReleasedServer { get; init; }
@@ -69,16 +67,14 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
             {
                 DrawsChart = arguments.GetValue(markdown),
             };
-            string[] chosen = arguments.GetValue(systems)!;
             var run = new ArrivalsCommand(
                 table, slowDisk, SdkBuild.CurrentAnd(arguments.GetValue(beside)), arguments.GetValue(calls)!, arguments.GetValue(instances),
                 held, arguments.GetValue(timeout) is { } limit ? TimeSpan.FromMilliseconds(limit) : null)
             {
-                IsBesideRedis = chosen.Contains("plain") && chosen.Contains("redis"),
                 ReleasedServer = arguments.GetValue(besideServer),
             };
-            foreach (string system in chosen.Where(system => system != "plain" || !run.IsBesideRedis))
-                await run.MeasureSystemAsync(system);
+            foreach (string call in arguments.GetValue(calls)!)
+                await run.MeasureAsync(call, [.. Systems.Intersect(arguments.GetValue(systems)!, StringComparer.Ordinal)], connected: []);
 
             table.Table.Show();
             RedisComparison.Show(table.Curves);
@@ -94,53 +90,58 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
     private static Option<T[]> ListOption<T>(string name, string description, params T[] defaults) =>
         new(name) { Description = description, AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => defaults };
 
-    private Task MeasureSystemAsync(string system) => system switch
+    /// <summary>Starts each system, and then measures them in turns with those that are already connected.</summary>
+    private Task MeasureAsync(string call, string[] systems, ArrivalSubject[] connected)
     {
-        "redis" => MeasureRedisAsync(),
-        "etcd" => MeasureEtcdAsync(),
-        "plain" => MeasurePlainAsync(peers: []),
-        "apache" => MeasureTlsAsync(KnownServers.ApacheName, EnsembleProcesses.Size),
-        "one-server" => MeasureTlsAsync($"{KnownServers.CoordinationName}, one server, TLS", size: 1),
-        _ => MeasureTlsAsync(KnownServers.CoordinationName, EnsembleProcesses.Size),
-    };
+        if (systems is not [var system, .. var others])
+            return connected.Length == 0 ? Task.CompletedTask : results.AddAsync(connected);
 
-    private async Task MeasureEtcdAsync()
+        Func<ArrivalSubject[], Task> use = subjects => MeasureAsync(call, others, [.. connected, .. subjects]);
+        return system switch
+        {
+            "redis" or "etcd" when call != RequestCalls.Lock => use([]),
+            "redis" => WithRedisAsync(use),
+            "etcd" => WithEtcdAsync(use),
+            "plain" => WithPlainAsync(call, use),
+            "apache" => WithTlsAsync(call, KnownServers.ApacheName, EnsembleProcesses.Size, use),
+            "one-server" => WithTlsAsync(call, $"{KnownServers.CoordinationName}, one server, TLS", size: 1, use),
+            _ => WithTlsAsync(call, KnownServers.CoordinationName, EnsembleProcesses.Size, use),
+        };
+    }
+
+    private async Task WithEtcdAsync(Func<ArrivalSubject[], Task> use)
     {
         using var cluster = new EtcdCluster(EnsembleProcesses.Size, usesTls: true, disk);
         using EtcdLockClient client = cluster.Connect();
         long lease = await client.GrantLeaseAsync();
-        await results.AddAsync(new ArrivalSubject(
+        await use([new ArrivalSubject(
             $"etcd {cluster.Version}", RequestCalls.Lock, cluster.Servers,
-            id => client.HoldAsync($"orders/{id}", lease, hold), () => client.PutAsync("write", RequestCalls.Data)));
+            id => client.HoldAsync($"orders/{id}", lease, hold), () => client.PutAsync("write", RequestCalls.Data))]);
     }
 
-    private async Task MeasureRedisAsync()
+    private async Task WithRedisAsync(Func<ArrivalSubject[], Task> use)
     {
         using LockSystem redis = LockSystem.Redis(isDurable: true, disk);
         await using ConnectionMultiplexer writer = await ConnectionMultiplexer.ConnectAsync(redis.Server.EndPoint.ToString());
         LockClient[][] pools = [Connect(instances), Connect(RedisPool * instances)];
-        ArrivalSubject[] subjects = Array.ConvertAll(pools, clients => new ArrivalSubject(
+        await use(Array.ConvertAll(pools, clients => new ArrivalSubject(
             clients.Length == 1 ? redis.Server.Name : $"{redis.Server.Name}, {clients.Length} connections", RequestCalls.Lock, [redis.Server],
             id => RequestCalls.HoldAsync(clients[Math.Abs(id) % clients.Length].AcquireAsync($"orders/{id}"), hold),
-            () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data)));
-        await (IsBesideRedis ? MeasurePlainAsync(subjects) : results.AddAsync(subjects));
+            () => writer.GetDatabase().StringSetAsync("write", RequestCalls.Data))));
         foreach (LockClient client in pools.SelectMany(static clients => clients))
             client.Close();
 
         LockClient[] Connect(int connections) => [.. Enumerable.Range(0, connections).Select(_ => redis.Connect())];
     }
 
-    /// <param name="peers">They take turns with the first call. They come first, because the plain server also runs at a rate that depends on them.</param>
-    private async Task MeasurePlainAsync(ArrivalSubject[] peers)
+    private async Task WithPlainAsync(string call, Func<ArrivalSubject[], Task> use)
     {
         using ServerProcess server = KnownServers.Coordination(RedisComparison.PlainName, [], fsyncDelay: disk);
         using ServerProcess? released = ReleasedServer is null ? null : KnownServers.Standalone(server.Name, ReleasedServer, disk);
-        Target[] targets = Array.ConvertAll(sdks, sdk => new Target(server.Name, sdk, [sdk.IsCurrent ? server : released ?? server]));
-        foreach ((int index, string call) in calls.Index())
-            await MeasureSdksAsync(call, targets, index == 0 ? peers : []);
+        await WithSdksAsync(call, Array.ConvertAll(sdks, sdk => new Target(server.Name, sdk, [sdk.IsCurrent ? server : released ?? server])), use);
     }
 
-    private async Task MeasureTlsAsync(string system, int size)
+    private async Task WithTlsAsync(string call, string system, int size, Func<ArrivalSubject[], Task> use)
     {
         using InitEnsemble ensemble = system == KnownServers.ApacheName ? InitEnsemble.Apache(disk) : InitEnsemble.Coordination(disk, size);
         ServerProcess leader = ensemble.AwaitLeader();
@@ -151,16 +152,14 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
                where sdk.IsCurrent || system != KnownServers.ApacheName
                select new Target(system, sdk, servers, ensemble.AuthoritiesFile, ensemble.CertificateFile),
         ];
-        foreach (string call in calls)
-            await MeasureSdksAsync(call, targets, connected: []);
+        await WithSdksAsync(call, targets, use);
     }
 
-    /// <summary>Connects to each target, and then measures them in turns with those that are already connected.</summary>
-    private async Task MeasureSdksAsync(string call, Target[] targets, ArrivalSubject[] connected)
+    private async Task WithSdksAsync(string call, Target[] targets, Func<ArrivalSubject[], Task> use)
     {
         if (targets is not [var (system, sdk, servers, authoritiesFile, certificateFile), .. var others])
         {
-            await results.AddAsync(connected);
+            await use([]);
             return;
         }
 
@@ -176,7 +175,7 @@ internal sealed class ArrivalsCommand(ArrivalTable results, FsyncDelay? disk, Sd
                 CleansUpLater = true,
             };
             await sdk.Bind(RequestCalls.LeadAsync)(
-                applications[0], sdk.IsCurrent ? "/leader" : "/released-leader", () => MeasureSdksAsync(call, others, [.. connected, subject]));
+                applications[0], sdk.IsCurrent ? "/leader" : "/released-leader", () => WithSdksAsync(call, others, rest => use([subject, .. rest])));
         }
         finally
         {

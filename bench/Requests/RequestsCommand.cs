@@ -55,7 +55,7 @@ internal static class RequestsCommand
             foreach ((int i, RequestLoad load) in loads.Index())
             {
                 double bytes = Trials.MedianOf(results[i].Skip(1).Select(static run => run.Bytes));
-                table.Add(Table.Rounded(connections), load.Name, Table.Number(rates[i]), Table.Ratio(rates[i] / rates[0]), Table.Number(bytes / 1024));
+                table.Add($"{connections}", load.Name, Table.Number(rates[i]), Table.Ratio(rates[i] / rates[0]), Table.Number(bytes / 1024));
             }
         }
 
