@@ -158,6 +158,7 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
     {
         var findings = SourceFindings.Of(this, verdict, Hosted?.Reads?.Warnings(this) ?? []);
         Log.Warn(findings.Warnings);
+        Log.Filtered(findings.FilteredFlags);
         return report is null ? null : findings.AddTo(report);
     }
 

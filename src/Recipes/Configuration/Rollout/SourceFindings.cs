@@ -5,6 +5,9 @@ namespace Coordination.Recipes;
 /// <summary>The stored keys that do not have their intended effect. Finding them reads every key, so it is done once for a burst of changes.</summary>
 internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[] Notes)
 {
+    /// <summary>The flags whose stored filters hide the value of an earlier source.</summary>
+    public string[] FilteredFlags { get; init; } = [];
+
     public static SourceFindings Of(StoredProvider provider, ConfigurationVerdict verdict, IEnumerable<ConfigurationWarning> ofEarlyReads)
     {
         // Inside a scope, these do not count as direct reads by the application.
@@ -34,7 +37,10 @@ internal sealed record SourceFindings(ConfigurationWarning[] Warnings, KeyNote[]
         IEnumerable<KeyNote> misspelled = findings.Where(finding => finding.IsUnknownKey && !provider.DirectReads.Reach(finding.Key))
             .Select(static finding => new KeyNote(finding.Key, KeyNoteKind.Misspelled, ""));
         IEnumerable<KeyNote> hidden = replaced.SelectMany(static found => found.Keys).Select(static key => new KeyNote(key, KeyNoteKind.Hidden, ""));
-        return new([.. ofSetup.Distinct(), .. ofEarlyReads, .. ofKeys], [.. overridden.Select(static found => found.Note), .. misspelled, .. hidden]);
+        return new([.. ofSetup.Distinct(), .. ofEarlyReads, .. ofKeys], [.. overridden.Select(static found => found.Note), .. misspelled, .. hidden])
+        {
+            FilteredFlags = [.. stored.FilteredFlags().Where(flag => provider.Earlier.HiddenAt(flag).Contains(flag, StringComparer.Ordinal))],
+        };
     }
 
     /// <summary>Options do not get an overridden value, so their read of its key did not check it.</summary>

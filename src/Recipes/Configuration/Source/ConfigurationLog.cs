@@ -38,6 +38,13 @@ internal sealed partial class ConfigurationLog(string root = "")
             LogWarning(Logger, root, PrintableText.Clean(warning.Message));
     }
 
+    /// <summary>Logs each flag once.</summary>
+    public void Filtered(string[] flags)
+    {
+        foreach (string flag in flags.Where(flag => IsNew(_warnings, flag, SubtreeSnapshot.MaxZnodes)).Select(static flag => PrintableText.Clean(flag)))
+            LogFiltered(Logger, root, flag);
+    }
+
     [LoggerMessage(3200, LogLevel.Information, "Loaded configuration from {Root} ({Keys} keys).")]
     public static partial void LogLoaded(ILogger logger, string root, int keys);
 
@@ -77,6 +84,9 @@ internal sealed partial class ConfigurationLog(string root = "")
 
     [LoggerMessage(3215, LogLevel.Warning, "A change to the configuration under {Root} was stored with a warning. {Warning}")]
     public static partial void LogCommitWarning(ILogger logger, string root, string warning);
+
+    [LoggerMessage(3216, LogLevel.Information, "Configuration under {Root} has filters for '{Flag}'. They replace that flag's value from an earlier source.")]
+    public static partial void LogFiltered(ILogger logger, string root, string flag);
 
     [LoggerMessage(3230, LogLevel.Warning, "Ignoring the fallback file {File}, because it has the values of {Writer} and not those of {Reader}.")]
     public static partial void LogForeignFallback(ILogger logger, string file, string writer, string reader);

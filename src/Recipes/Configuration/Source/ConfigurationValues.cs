@@ -83,6 +83,10 @@ internal sealed class ConfigurationValues
     /// <summary>Whether a key belongs to a flag's filters, or is a flag that has some.</summary>
     public bool ConcernsFilters(string key) => key.Contains(Filters, StringComparison.OrdinalIgnoreCase) || Contains(key + Filters);
 
+    /// <summary>Lists the flags that have filters.</summary>
+    public IEnumerable<string> FilteredFlags() => Keys.Keys.Select(static key => key[..Math.Max(0, key.IndexOf(Filters, StringComparison.OrdinalIgnoreCase))])
+        .Where(static flag => flag.Length > 0).Distinct(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Lists the names of a section's children, in no particular order.</summary>
     /// <param name="section">The path of the section, or null for the top level.</param>
     public IEnumerable<string> ChildrenOf(string? section) =>

@@ -76,8 +76,20 @@ internal sealed class SnapshotScope : IDisposable
         Current?.Pinned is { } pinned ? pinned[provider] = pinned.Of(provider) : provider.Values;
 
     /// <summary>Of the providers that the thread has read, returns the values of the last one that has a key or a section.</summary>
-    public static ConfigurationValues? LastWith(string path) =>
-        Current?.Pinned.OrderBy(static pair => pair.Key.Position).LastOrDefault(pair => pair.Value.Has(path)).Value;
+    public static ConfigurationValues? LastWith(string path)
+    {
+        if (Current is not { } scope)
+            return null;
+
+        (long Position, ConfigurationValues? Values) last = (long.MinValue, null);
+        foreach ((SnapshotProvider provider, ConfigurationValues values) in scope.Pinned)
+        {
+            if (provider.Position > last.Position && values.Has(path))
+                last = (provider.Position, values);
+        }
+
+        return last.Values;
+    }
 
     public void Dispose() => Current = _outer;
 }

@@ -149,6 +149,21 @@ public sealed class EarlierSourceTests : HostFixture
     }
 
     [Fact]
+    public async Task A_flag_whose_stored_filters_hide_a_local_value_is_logged_once_without_a_warning()
+    {
+        const string Flags = """
+            "Beta":{"EnabledFor":[{"Name":"Never"}]},"New":{"EnabledFor":[{"Name":"Never"}]}
+            """;
+        await WriteAsync("/config", $"{{{Flags}}}");
+        using IHost host = Build(["""{"Beta":true}"""]);
+
+        await StoreAsync("/config", $"{{{Flags},\"A\":1}}");
+
+        Assert.Contains("'Beta'", Assert.Single(Log.GetSnapshot(), static record => record.Id.Id == 3216).Message, StringComparison.Ordinal);
+        Assert.Empty(Log.Problems());
+    }
+
+    [Fact]
     public async Task A_variable_cannot_add_an_element_because_it_is_an_earlier_source()
     {
         await WriteAsync("/config", """{"L":["a","b"]}""");
