@@ -74,6 +74,7 @@ internal sealed class CommandTree
         Command command = parsed.CommandResult.Command;
         string name = CliCommand.FullName(command);
         string? problem = Typos.Describe(Root, parsed)
+            ?? parsed.Errors.FirstOrDefault(static error => error.SymbolResult is OptionResult { Tokens: [{ Value: ['-', '-', ..] }] })?.Message
             ?? (parsed.UnmatchedTokens.Count > 0 ? "There are too many arguments. Quote a path or value that contains spaces."
             : parsed.Errors.Count > 0 ? string.Join(' ', parsed.Errors.Select(static error => error.Message).Distinct())
             : null);

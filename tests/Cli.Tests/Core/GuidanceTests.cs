@@ -26,6 +26,7 @@ public sealed class GuidanceTests
     [Theory]
     [InlineData("frobnicate", "Unknown command 'frobnicate'. Run")]
     [InlineData("get /a /b", "too many arguments")]
+    [InlineData("config set A 5 --wait --root /a", "--wait")]
     [InlineData("set /a -hello", "Put '--' before")]
     public async Task An_argument_that_resembles_no_known_name_gets_no_suggestion(string line, string message)
     {

@@ -47,8 +47,8 @@ internal static class ConfigurationFailure
         + $"--server {source.ConnectionString.Split('/')[0].Replace(" ", "", StringComparison.Ordinal)}'. ";
 
     private static string HowToStartTheApplication(CoordinationConfigurationSource source, string? file) => file is not null
-        ? $"The fallback file '{file}' is missing, empty or unreadable, or belongs to another root, chroot or environment. It is written after a "
-            + $"successful load, once ValidateOnStart has passed. To start without values, set {nameof(source.Optional)}."
+        ? $"The fallback file '{file}' is missing, empty or unreadable, has a rejected list, or belongs to another root, chroot or environment. "
+            + $"It is written after a successful load, once ValidateOnStart has passed. To start without values, set {nameof(source.Optional)}."
         : $"To start without values, set {nameof(source.Optional)}. To keep the last loaded values for later starts, "
             + $"set {(source.Hosted is not null ? "Coordination:FallbackDirectory" : nameof(source.FallbackFile))}.";
 }

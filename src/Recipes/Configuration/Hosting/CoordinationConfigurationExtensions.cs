@@ -20,7 +20,7 @@ public static class CoordinationConfigurationExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var source = new CoordinationConfigurationSource { ConnectionString = connectionString, Root = root };
         configure?.Invoke(source);
-        ProviderRecorder.AddTo(builder, static earlier => earlier is not CoordinationConfigurationSource && !SourceCopies.HasSureCopy(earlier));
+        ProviderRecorder.AddTo(builder, earlier => earlier is not CoordinationConfigurationSource && !SourceCopies.HasSureCopy(earlier, builder));
         return builder.Add(source);
     }
 }

@@ -99,7 +99,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     {
         if (UnknownSource is not null && ListsIn(values, changed).Where(values.HasObjects).ToArray() is [_, ..] lists)
         {
-            return new(OneLine($"The stored list {Name(lists)} has objects, and a plain ConfigurationBuilder cannot show whether the earlier "
+            return new(OneLine($"A list of objects is stored at {Name(lists)}, and a plain ConfigurationBuilder cannot show whether the earlier "
                 + $"{UnknownSource} has keys for those objects. Call AddCoordination after you add that source, or use a ConfigurationManager."));
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Configuration;
 
@@ -10,7 +11,8 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed class ProviderRecorder : IConfigurationSource
 {
-    private readonly Dictionary<int, IConfigurationProvider> _providers = [];
+    /// <summary>The providers of each builder's current build, by index. A source can build the earlier ones again in a builder of its own.</summary>
+    private static readonly ConditionalWeakTable<IConfigurationBuilder, Dictionary<int, IConfigurationProvider>> Recorded = [];
 
     /// <summary>Puts the builder's only recorder before the first source that needs it, if there is one.</summary>
     public static void AddTo(IConfigurationBuilder builder, Func<IConfigurationSource, bool> needsRecorder)
@@ -24,22 +26,22 @@ internal sealed class ProviderRecorder : IConfigurationSource
     }
 
     /// <summary>Returns the provider that the current build has made from the source at an index, or null.</summary>
-    public IConfigurationProvider? ProviderAt(int index) => _providers.GetValueOrDefault(index);
+    public static IConfigurationProvider? ProviderAt(IConfigurationBuilder builder, int index) =>
+        builder.Sources.Take(index + 1).OfType<ProviderRecorder>().Any() ? Recorded.GetOrCreateValue(builder).GetValueOrDefault(index) : null;
 
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
-        _providers.Clear();
         var provider = new NoKeys();
         if (builder.Sources is List<IConfigurationSource> sources && sources.IndexOf(this) is >= 0 and var index)
-            Record(sources, index, provider);
+            Record(builder, sources, new() { [index] = provider }, index);
         return provider;
     }
 
-    private void Record(List<IConfigurationSource> sources, int index, IConfigurationProvider provider)
+    private static void Record(IConfigurationBuilder builder, List<IConfigurationSource> sources, Dictionary<int, IConfigurationProvider> providers, int last)
     {
-        _providers[index] = provider;
-        if (index + 1 < sources.Count)
-            CollectionsMarshal.AsSpan(sources)[index + 1] = new StandIn(this, sources, sources[index + 1]);
+        Recorded.AddOrUpdate(builder, providers);
+        if (last + 1 < sources.Count)
+            CollectionsMarshal.AsSpan(sources)[last + 1] = new StandIn(sources, providers, sources[last + 1]);
     }
 
     private sealed class NoKeys : ConfigurationProvider
@@ -47,7 +49,8 @@ internal sealed class ProviderRecorder : IConfigurationSource
         public override string ToString() => nameof(ProviderRecorder);
     }
 
-    private sealed class StandIn(ProviderRecorder recorder, List<IConfigurationSource> sources, IConfigurationSource source) : IConfigurationSource
+    private sealed class StandIn(List<IConfigurationSource> sources, Dictionary<int, IConfigurationProvider> providers, IConfigurationSource source)
+        : IConfigurationSource
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder)
         {
@@ -56,9 +59,9 @@ internal sealed class ProviderRecorder : IConfigurationSource
                 return source.Build(builder);
 
             CollectionsMarshal.AsSpan(sources)[index] = source;
-            IConfigurationProvider provider = source.Build(builder);
-            recorder.Record(sources, index, provider);
-            return provider;
+            providers[index] = source.Build(builder);
+            Record(builder, sources, providers, index);
+            return providers[index];
         }
     }
 }

@@ -3,7 +3,6 @@ using Coordination.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.CommandLine;
 using Microsoft.Extensions.Configuration.EnvironmentVariables;
-using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.Primitives;
 
@@ -37,23 +36,24 @@ internal sealed class SourceCopies : IDisposable
     public SourceCopies(IConfigurationBuilder builder, int position, StoredProvider owner)
     {
         (_sources, _position, _owner) = ([.. builder.Sources], position, owner);
-        ProviderRecorder? recorder = _sources.OfType<ProviderRecorder>().FirstOrDefault();
         _providers = [.. _sources.Select((source, i) => source switch
         {
-            _ when recorder?.ProviderAt(i) is { } real => real as StoredProvider ?? Watch(real),
+            _ when i < position && ProviderRecorder.ProviderAt(builder, i) is { } real => real as StoredProvider ?? Watch(real),
+            _ when i > position && !HasSureCopy(source, builder) => null,
             FileConfigurationSource file => CopyOfFile(file, builder),
             StreamConfigurationSource stream => CopyOfStream(stream, builder),
             ChainedConfigurationSource => Watch(source.Build(builder)),
-            _ => HasSureCopy(source) ? source.Build(builder) : null,
+            _ => HasSureCopy(source, builder) ? source.Build(builder) : null,
         })];
     }
 
     /// <summary>The copies, the recorded providers and the stored providers, in their order.</summary>
     public IEnumerable<IConfigurationProvider> Providers => _providers.OfType<IConfigurationProvider>();
 
-    /// <summary>Whether a source is known to be local, and to change only where its copy can follow.</summary>
-    public static bool HasSureCopy(IConfigurationSource source) => source is FileConfigurationSource file
-        ? file.GetType() == typeof(JsonConfigurationSource) && (file.FileProvider is null || ObservedFiles.CanReplace(file.FileProvider))
+    /// <summary>Whether a source is one of .NET's local ones, and changes only where its copy can follow.</summary>
+    public static bool HasSureCopy(IConfigurationSource source, IConfigurationBuilder builder) => source is FileConfigurationSource file
+        ? file.GetType().Namespace?.StartsWith(typeof(FileConfigurationSource).Namespace + ".", StringComparison.Ordinal) == true
+            && (!file.ReloadOnChange || ObservedFiles.CanReplace(file.FileProvider ?? builder.GetFileProvider()))
         : source is StreamConfigurationSource or ChainedConfigurationSource or MemoryConfigurationSource or EnvironmentVariablesConfigurationSource
             or CommandLineConfigurationSource;
 

@@ -27,6 +27,7 @@ public sealed class PlainBuilderTests : HostFixture
     [InlineData("root")]
     [InlineData("vault")]
     [InlineData("other files")]
+    [InlineData("other default files")]
     public async Task An_element_gets_keys_only_from_one_that_does_not_contradict_it(string kind)
     {
         await WriteAsync("/config", Bob);
@@ -51,6 +52,7 @@ public sealed class PlainBuilderTests : HostFixture
                 "chain" => builder.AddConfiguration(inner),
                 "vault" => builder.Add(new Vault(local)),
                 "other files" => builder.AddJsonFile(new CompositeFileProvider(folder), Path.GetFileName(Fallback), optional: false, reloadOnChange: true),
+                "other default files" => builder.SetFileProvider(new CompositeFileProvider(folder)).AddJsonFile(Path.GetFileName(Fallback), false, true),
                 _ => builder.Add(Stored("/earlier")),
             });
             return Show(root);
@@ -111,6 +113,29 @@ public sealed class PlainBuilderTests : HostFixture
 
         Assert.Equal(sources, builder.Sources);
         Assert.IsType<MemoryConfigurationProvider>(root.Providers.First());
+    }
+
+    [Fact]
+    public async Task A_vault_can_build_the_earlier_sources_to_read_its_own_settings()
+    {
+        await WriteAsync("/config", Bob);
+        var vault = new Vault("{}");
+        IConfigurationBuilder builder = AddStored(new ConfigurationBuilder().Add(new Vault(Eve)).Add(vault));
+        vault.OnBuild = () => builder.Sources.TakeWhile(source => source != vault)
+            .Aggregate(new ConfigurationBuilder().AddInMemoryCollection(), static (own, source) => own.Add(source)).Build();
+
+        using var root = (ConfigurationRoot)builder.Build();
+
+        Assert.Equal("0:Name=bob", Show(root));
+    }
+
+    [Fact]
+    public void Only_a_source_without_a_copy_adds_a_recorder()
+    {
+        IConfigurationBuilder builder = new ConfigurationBuilder().AddIniFile("a.ini", true, true).AddXmlFile("a.xml", true, true).AddEnvironmentVariables();
+
+        Assert.Equal(4, AddStored(builder).Sources.Count);
+        Assert.IsType<ProviderRecorder>(AddStored(builder.Add(new Vault("{}"))).Sources[4]);
     }
 
     [Fact]
