@@ -47,12 +47,12 @@ internal sealed class ObservedFiles : PhysicalFileProvider, IFileProvider
             return ((IFileProvider)_files).GetFileInfo(subpath);
 
         // The first read is that of a new provider, so it does not concern the copies of earlier builds.
-        IFileProvider files = _files;
+        PhysicalFileProvider files = _files;
         while (!WasRead && files is ObservedFiles earlier && earlier.WasRead)
             files = earlier._files;
         WasRead = true;
         _beforeRead?.Invoke();
-        return files.GetFileInfo(subpath);
+        return ((IFileProvider)files).GetFileInfo(subpath);
     }
 
     IDirectoryContents IFileProvider.GetDirectoryContents(string subpath) => ((IFileProvider)_files).GetDirectoryContents(subpath);
