@@ -171,7 +171,7 @@ public sealed class QueueLimitTests
                 self.EnableMeasurementEvents(instrument);
         };
         listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, tags, value));
-        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => Add(instrument, tags, tags[1].Value));
+        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => Add(instrument, tags, tags[^1].Value));
         listener.Start();
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -187,7 +187,9 @@ public sealed class QueueLimitTests
 
         Task processing = queue.ProcessAsync(FailIfBadAsync, stop.Token);
         await time.WaitForTimerAsync(Second);
+        RecipeMetrics.SetQueueAge("/of-another-test", Second);
         listener.RecordObservableInstruments();
+        RecipeMetrics.SetQueueAge("/of-another-test", age: null);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => processing);
 
