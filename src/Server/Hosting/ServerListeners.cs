@@ -8,6 +8,8 @@ namespace Coordination.Server.Hosting;
 /// <summary>The client ports: plain text, TLS, or one port for both. They share the connection limits.</summary>
 internal sealed class ServerListeners : IAsyncDisposable
 {
+    private const string ClientPort = "client port";
+
     private readonly CoordinationServerOptions _options;
     private readonly TlsCertificates? _certificates;
     private readonly IConnectionEvents _events;
@@ -76,6 +78,9 @@ internal sealed class ServerListeners : IAsyncDisposable
     /// <summary>The transport that accepts on the client port. Only the stream transport can detect TLS there.</summary>
     private ITransport ClientAcceptor => _polled is null || _client.Successor is not null ? _client : _polled;
 
+    /// <summary>Whether a start failed because the client port could not be bound.</summary>
+    public static bool IsClientPortRefused(Exception exception) => Listener.RefusedPort(exception) == ClientPort;
+
     /// <summary>Binds the ports and starts accepting.</summary>
     /// <returns>The bound addresses. Each is null if the server does not have that port.</returns>
     public async Task<(IPEndPoint? Client, IPEndPoint? Secure)> StartAsync(CancellationToken cancellationToken)
@@ -92,7 +97,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         IPEndPoint? client = null;
         IPEndPoint? secure = null;
         if (_options.ListensOnClientPort)
-            client = Listen(ClientAcceptor, _client, new IPEndPoint(address, _options.Port), "client port");
+            client = Listen(ClientAcceptor, _client, new IPEndPoint(address, _options.Port), ClientPort);
         if (_secure is not null)
             secure = ListenForTls(_secure, new IPEndPoint(secureAddress, _options.Tls.Port ?? 0), client);
         return (client, secure);

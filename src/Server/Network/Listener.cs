@@ -14,6 +14,8 @@ internal sealed record Listener(Socket Socket, ConnectionCounter Counter, Action
     /// </summary>
     private const int DefaultBacklog = 4096;
 
+    private const string PortKey = "Port";
+
     public IPEndPoint Endpoint { get; } = (IPEndPoint)Socket.LocalEndPoint!;
 
     /// <summary>Spare descriptors to release when an accept fails because the process has run out of them.</summary>
@@ -45,7 +47,10 @@ internal sealed record Listener(Socket Socket, ConnectionCounter Counter, Action
         catch (SocketException e)
         {
             socket?.Dispose();
-            throw new IOException($"Failed to bind to {endpoint}, the {name}: {e.Message}", e);
+            throw new IOException($"Failed to bind to {endpoint}, the {name}: {e.Message}", e) { Data = { [PortKey] = name } };
         }
     }
+
+    /// <summary>Returns the name of the port that <see cref="Bind"/> failed on, or null for another exception.</summary>
+    public static string? RefusedPort(Exception exception) => exception.Data[PortKey] as string;
 }

@@ -66,6 +66,7 @@ public sealed class ServeTests
         (await tool.RunAsync("serve", "--port", "70000")).Expect(ExitCodes.Usage, "--port");
         (await tool.RunAsync("serve", "--port", "0", "-DtickTime=soon")).Expect(ExitCodes.Usage, "tickTime");
         (await tool.RunAsync("serve", "--port", $"{((IPEndPoint)taken.LocalEndpoint).Port}")).Expect(ExitCodes.AddressRefused, "--port");
+        (await tool.RunAsync("serve", $"-DclientPort={((IPEndPoint)taken.LocalEndpoint).Port}")).Expect(ExitCodes.AddressRefused, "--port");
         (await tool.RunAsync("verify", "nowhere")).Expect(ExitCodes.Usage, "does not exist");
     }
 

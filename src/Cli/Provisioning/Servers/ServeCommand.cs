@@ -86,8 +86,7 @@ internal sealed class ServeCommand : CliCommand
         catch (Exception e)
         {
             code = ExitCode.Of(e);
-            bool hasOnlyClientPort = file is null && !call.Definitions.Any();
-            string advice = code == ExitCodes.AddressRefused && hasOnlyClientPort ? " Choose another port with --port." : "";
+            string advice = file is null && ServerListeners.IsClientPortRefused(e) ? " Choose another port with --port." : "";
             throw new CliException(code, code == ExitCodes.Unexpected ? e.ToString() : e.Message.TrimEnd('.') + "." + advice, e);
         }
 
