@@ -19,7 +19,7 @@ public sealed class JsonQueue<T>(IDistributedQueue queue, JsonTypeInfo<T> typeIn
     /// <param name="value">The value.</param>
     /// <param name="place">The priority, due time or ID of the item, if the queue's kind requires one.</param>
     /// <param name="cancellationToken">A token to cancel the wait. The item might still be added.</param>
-    /// <inheritdoc cref="IDistributedQueue.PutAsync"/>
+    /// <inheritdoc cref="IDistributedQueue.PutAsync" path="/exception"/>
     public ValueTask PutAsync(T value, QueuePlace place, CancellationToken cancellationToken = default) =>
         queue.PutAsync(JsonSerializer.SerializeToUtf8Bytes(value ?? throw new ArgumentNullException(nameof(value)), typeInfo), place, cancellationToken);
 }
