@@ -44,18 +44,30 @@ source eng/test-steps.sh
 passed=$PWD/artifacts/passed-parts
 declare -A prepared=()
 
-# needs_of PART: prints what the part needs, as the names of prepare_ functions. Each part builds its own test project.
+# needs_of PART: prints what the part needs, as the names of prepare_ functions. Except for idle ones, parts build their own tests.
 needs_of() {
     case $1 in
         fast | jitter | site | Aspire.Tests | Extensions.Tests | Planted.Tests) ;;
-        dotnet10 | dotnet11 | kazoo | kazoo-ensemble) echo peers ;;
+        dotnet10 | dotnet11) echo peers ;;
+        kazoo | kazoo-ensemble) echo peers managed_server ;;
         Architecture.Slow.Tests) echo solution released_source ;;
         Browser | Compatibility.Tests | Frameworks.Tests | Fuzz.Tests | Proof.Tests) echo peers server ;;
         Integrations.Slow.Tests) echo peers release ;;
         Platform.Tests) echo peers server platforms ;;
         Cli.Slow.Tests) echo peers server release helm tool ready_to_run_tool ;;
-        Kubernetes) echo peers server release helm kubernetes tool ;;
+        Kubernetes) echo peers server release helm kubernetes tool tool_tests ;;
         *) echo peers server release ;;
+    esac
+}
+
+# kind_of PART: an idle part mostly sleeps and builds nothing, and a patient one has no tight deadline, so the two kinds can run side by side.
+# Any other part needs the CPU to itself, because it measures time or starts servers with short timeouts.
+kind_of() {
+    case $1 in
+        Kubernetes | kazoo | kazoo-ensemble) echo idle ;;
+        fast | jitter | dotnet10 | dotnet11 | site) echo patient ;;
+        Architecture.Slow.Tests | Extensions.Tests | Frameworks.Tests | Planted.Tests) echo patient ;;
+        *) echo exclusive ;;
     esac
 }
 
@@ -66,6 +78,8 @@ prepare_platforms() { eng/build-platforms.sh; }
 prepare_release() { eng/build-release.sh Cli Caching ProductionApp; }
 prepare_released_source() { eng/build-release.sh; }
 prepare_solution() { dotnet build tests/Slow/Slow.sln; }
+prepare_tool_tests() { dotnet build tests/Slow/Cli.Slow.Tests; }
+prepare_managed_server() { dotnet build src/Server --configuration Release; }
 prepare_tool() { install_tool Native; }
 prepare_ready_to_run_tool() { install_tool ReadyToRun; }
 
@@ -114,7 +128,8 @@ run_on_runtime() {
 }
 
 run_kazoo() {
-    CONFORMANCE_RESULTS=$results timeout --kill-after=30 "$time_limit" eng/conformance/kazoo.sh "$@"
+    CONFORMANCE_DLL=$PWD/src/Server/bin/Release/net10.0/Coordination.Server.dll CONFORMANCE_RESULTS=$results \
+        timeout --kill-after=30 "$time_limit" eng/conformance/kazoo.sh "$@"
 }
 
 run_tool_tests() {
@@ -133,7 +148,7 @@ run_part() {
         kazoo) run_kazoo ;;
         kazoo-ensemble) run_kazoo --ensemble ;;
         Cli.Slow.Tests) run_tool_tests ;;
-        Kubernetes) run_tests --project tests/Slow/Cli.Slow.Tests --filter-namespace '*.Kubernetes' ;;
+        Kubernetes) run_tests --project tests/Slow/Cli.Slow.Tests --no-build --filter-namespace '*.Kubernetes' ;;
         *) run_tests --project "tests/Slow/$1" ;;
     esac
 }
@@ -178,21 +193,69 @@ skip_if_passed() {
     echo "=== ${outcomes[-1]}"
 }
 
-commit=$(clean_commit)
-[ -n "$commit" ] || echo "The working tree has changes, so this run records no part as passed."
-
-# One part runs at a time, because most of them start several servers whose timeouts are real.
-for part in "${chosen[@]}"; do
-    skip_if_passed "$part" && continue
-    for need in $(needs_of "$part"); do
+# prepare_needs PART: stops at the first need that cannot be prepared.
+prepare_needs() {
+    local need
+    for need in $(needs_of "$1"); do
         if [ -z "${prepared[$need]:-}" ]; then
             prepared[$need]=no
             step "prepare $need" prepare "$need"
         fi
         [ "${prepared[$need]}" = yes ] || break
     done
-    step "$part" check_part "$part"
+}
+
+run_in_turn() {
+    local part
+    for part in "$@"; do
+        prepare_needs "$part"
+        step "$part" check_part "$part"
+    done
+}
+
+# Gives the patient parts the CPU time that the idle ones leave. Their output follows that of the idle parts.
+run_side_by_side() {
+    local part patient_run log=$results/patient-parts.log ended=$results/patient-outcomes.txt
+    for part in "${idle[@]}" "${patient[@]}"; do
+        prepare_needs "$part"
+    done
+
+    echo "=== These parts run in the background, and write to $log: ${patient[*]}"
+    (
+        renice -n 10 -p "$BASHPID" >/dev/null
+        outcomes=()
+        run_in_turn "${patient[@]}"
+        printf '%s\n' "${outcomes[@]}" >"$ended"
+        exit "$broken"
+    ) >"$log" 2>&1 &
+    patient_run=$!
+    trap "kill $patient_run" EXIT
+    run_in_turn "${idle[@]}"
+    wait "$patient_run" || broken=1
+    trap - EXIT
+    cat "$log"
+    mapfile -t -O ${#outcomes[@]} outcomes <"$ended"
+}
+
+commit=$(clean_commit)
+[ -n "$commit" ] || echo "The working tree has changes, so this run records no part as passed."
+
+idle=() patient=() exclusive=()
+for part in "${chosen[@]}"; do
+    skip_if_passed "$part" && continue
+    case $(kind_of "$part") in
+        idle) idle+=("$part") ;;
+        patient) patient+=("$part") ;;
+        exclusive) exclusive+=("$part") ;;
+    esac
 done
+
+if [ ${#idle[@]} -gt 0 ] && [ ${#patient[@]} -gt 0 ]; then
+    run_side_by_side
+else
+    run_in_turn "${patient[@]}" "${idle[@]}"
+fi
+run_in_turn "${exclusive[@]}"
 
 # Some parts have no tests, and the report fails a run without any.
 has_test_results && finish
