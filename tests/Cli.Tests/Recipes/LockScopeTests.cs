@@ -9,11 +9,15 @@ public sealed class LockScopeTests : IAsyncLifetime
     private const string Outside = "--path /locks/migrations";
     private const string CutWarning = "warning: The search for this lock under other chroots skipped";
 
+    /// <summary>A command that succeeds on every platform, also for a user without a home folder.</summary>
+    private static readonly string[] Command = ["dotnet", "--list-runtimes"];
+
     private TestTool _tool = null!;
 
     public async ValueTask InitializeAsync()
     {
         _tool = await TestTool.StartAsync();
+        _tool.Variables["PATH"] = Environment.GetEnvironmentVariable("PATH")!;
         await _tool.Client.CreateLock("/locks/migrations").AcquireAsync();
     }
 
@@ -159,8 +163,7 @@ public sealed class LockScopeTests : IAsyncLifetime
     {
         for (int round = 0; round < 20; round++)
         {
-            string[] arguments =
-                ["lock", $"race{round}", "--server", $"{_tool.Server.ConnectionString}/fresh{round}", "--", Environment.ProcessPath!, "--help"];
+            string[] arguments = ["lock", $"race{round}", "--server", $"{_tool.Server.ConnectionString}/fresh{round}", "--", .. Command];
             await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => _tool.SucceedAsync(arguments)));
         }
     }
@@ -179,5 +182,5 @@ public sealed class LockScopeTests : IAsyncLifetime
         Assert.DoesNotContain("warning", (await LockAsync(arguments)).Expect(ExitCodes.Timeout).Error, StringComparison.Ordinal);
 
     private Task<CommandResult> LockAsync(string arguments) =>
-        _tool.RunAsync(["lock", .. arguments.Split(' '), "--timeout", "0", "--", Environment.ProcessPath!, "--help"]);
+        _tool.RunAsync(["lock", .. arguments.Split(' '), "--timeout", "0", "--", .. Command]);
 }
