@@ -221,6 +221,7 @@ run_side_by_side() {
     done
 
     echo "=== These parts run in the background, and write to $log: ${patient[*]}"
+    echo "the patient parts: FAILED, because their shell ended early" >"$ended"
     (
         renice -n 10 -p "$BASHPID" >/dev/null
         outcomes=()
