@@ -59,7 +59,7 @@ public sealed class FlipTests : IDisposable
                 await server.Host.KillAsync();
         }
 
-        // The storage engine reads neither of these files.
+        // Neither file affects the state that the storage engine recovers.
         File.Delete(_directory.Combine(DataDirectoryLock.FileName));
         File.Delete(Path.Combine(_directory.Combine("version-2"), "newestLog"));
         Damage(new GoldenStates(name, _directory.Path));
