@@ -1,5 +1,7 @@
+using System.Diagnostics.Metrics;
 using Coordination.Protocol;
 using Coordination.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
@@ -8,14 +10,18 @@ public sealed class ResendEvidenceTests : IAsyncDisposable
 {
     private readonly ScriptedServer _server = new();
     private readonly ObservedTimeProvider _clock = new();
+    private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly CoordinationClient _client;
 
-    public ResendEvidenceTests() => _client = TestClient.Create(_server.ConnectionString, clock: _clock);
+    public ResendEvidenceTests() => _client = TestClient.From(new() { ConnectionString = _server.ConnectionString }, new() { MeterFactory = Meters }, _clock);
+
+    private IMeterFactory Meters => _services.GetRequiredService<IMeterFactory>();
 
     public async ValueTask DisposeAsync()
     {
         await _client.DisposeAsync();
         await _server.DisposeAsync();
+        await _services.DisposeAsync();
     }
 
     [Fact]
@@ -72,6 +78,38 @@ public sealed class ResendEvidenceTests : IAsyncDisposable
 
         foreach (Task write in writing)
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => write.WaitAsync(Hang.Limit, Cancellation));
+    }
+
+    [Fact]
+    public async Task A_later_write_is_checked_even_if_it_is_canceled_while_the_client_handles_the_disconnect()
+    {
+        // The client counts the create's unknown outcome before it reaches the two sets.
+        using var cancel = new CancellationTokenSource();
+        using MeterListener listener = new();
+        listener.InstrumentPublished = (instrument, to) =>
+        {
+            if (ReferenceEquals(instrument.Meter.Scope, Meters) && instrument.Name == "coordination.client.outcomes.unknown")
+                to.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, _, _, _) => cancel.Cancel());
+        listener.Start();
+        Task creating, rejected, canceled;
+        using (ScriptedServer.Peer first = await ConnectAsync())
+        {
+            creating = _client.CreateAsync("/z", cancellationToken: Cancellation).AsTask();
+            await first.ExpectAsync(OpCode.Create2);
+            (rejected, canceled) = (_client.SetAsync("/y", default, 1, Cancellation).AsTask(), _client.SetAsync("/y", default, 0, cancel.Token).AsTask());
+            await first.ExpectAsync(OpCode.SetData);
+            await first.ExpectAsync(OpCode.SetData);
+        }
+
+        ZnodeStat stat = new() { Czxid = 1, Mzxid = 2, Version = 1 };
+        using ScriptedServer.Peer peer = await BeginCheckAsync(stat);
+        await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), new ExistsResponse(stat));
+
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => creating);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => rejected.WaitAsync(Hang.Limit, Cancellation));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
     }
 
     private async Task<ScriptedServer.Peer> ConnectAsync()

@@ -219,23 +219,21 @@ internal sealed class RequestPipeline(
     public void Suspend(string reason)
     {
         var kept = new Queue<PendingRequest>();
-        PendingRequest[] interrupted = _pending.Break();
+
+        // A caller can cancel at any moment, so this is decided once. A write that is canceled after that stays in the queue, and is checked.
+        (PendingRequest Request, bool MayResend)[] interrupted = Array.ConvertAll(_pending.Break(), request => (request, MayResend(request)));
 
         // A write is not resent if a later one may have been applied. ResendCheck can rule that out only for a versioned write.
-        int lastWrite = Array.FindLastIndex(interrupted, static request => request.IsCallersWrite);
-        int lastUncheckable = Array.FindLastIndex(
-            interrupted, request => request.IsCallersWrite && !(request is IVersionedWrite && MayResend(request)));
-        foreach ((int index, PendingRequest request) in interrupted.Index())
+        int lastWrite = Array.FindLastIndex(interrupted, static entry => entry.Request.IsCallersWrite);
+        int lastUncheckable = Array.FindLastIndex(interrupted, static entry => entry.Request.IsCallersWrite && entry is not (IVersionedWrite, true));
+        foreach ((int index, (PendingRequest request, bool mayResend)) in interrupted.Index())
         {
-            if (request.IsAbandoned)
-                continue;
-
             if (request is IVersionedWrite write)
                 write.MayBeOvertaken = index < lastUncheckable;
             bool isOutOfOrder = request is { NeedsQuorum: true } and not IVersionedWrite && index < lastWrite;
-            if (MayResend(request) && !isOutOfOrder)
+            if (mayResend && !isOutOfOrder)
                 kept.Enqueue(request);
-            else
+            else if (!request.IsAbandoned)
                 FailInterrupted(request, reason);
         }
 
