@@ -69,7 +69,7 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
         if (Hosted is { Policy: null } || (State.HasStarted && IsInChange))
             return;
 
-        Earlier.LoadCopies(static source => Latest.TryGetValue(source, out StoredProvider? provider) ? provider : null);
+        Earlier.Copies?.Load(static source => Latest.TryGetValue(source, out StoredProvider? provider) ? provider : null);
         if (!State.HasStarted)
             Start();
         else if (!Loader!.Load(Source.ConnectTimeout))

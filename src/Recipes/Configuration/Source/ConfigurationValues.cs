@@ -62,9 +62,8 @@ internal sealed class ConfigurationValues
     /// <summary>Returns the outermost whole list that is or contains a key, or null.</summary>
     public string? ListOf(string key) => ElementOf(key) is { } element ? KeyReads.ParentOf(element) : IsWholeList(key) ? key : null;
 
-    /// <summary>Whether a list has an element that is not just a value.</summary>
-    public bool HasObjects(string list) => ChildrenOf(list).Select(index => ConfigurationPath.Combine(list, index))
-        .Any(element => Keys.GetValueOrDefault(element) is null || ChildrenOf(element).Any());
+    /// <summary>Whether a key has a value that is not empty. Any other key under it then contradicts its shape.</summary>
+    public bool HasText(string key) => !string.IsNullOrEmpty(Keys.GetValueOrDefault(key));
 
     /// <summary>Whether another source has a different value or shape at or under a path.</summary>
     public bool IsContradictedBy(IConfigurationProvider other, string path)
@@ -74,7 +73,7 @@ internal sealed class ConfigurationValues
             return true;
 
         return other.GetChildKeys([], path).Distinct(StringComparer.OrdinalIgnoreCase).Select(name => ConfigurationPath.Combine(path, name))
-            .Any(child => Contains(child) ? IsContradictedBy(other, child) : !string.IsNullOrEmpty(own));
+            .Any(child => Contains(child) ? IsContradictedBy(other, child) : HasText(path));
 
         // The JSON source reads true as "True".
         static string Normalized(string? text) => bool.TryParse(text, out bool flag) ? flag.ToString() : text ?? "";

@@ -20,8 +20,8 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
     public SourceCopies? Copies { get; set; }
 
-    /// <summary>The type of an earlier source of a plain builder whose keys are not known, or null. No element then takes an earlier key.</summary>
-    public string? UnknownSource { get; set; }
+    /// <summary>Whether <see cref="Providers"/> lacks one. Nothing shows that it contradicts a stored object, so it adds its keys to each.</summary>
+    private bool HasUnknown => Copies is { HasUnknown: true };
 
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
@@ -40,34 +40,20 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         copies?.Dispose();
     }
 
-    /// <summary>Follows a load of a plain builder's own providers.</summary>
-    public void LoadCopies(Func<IConfigurationSource, StoredProvider?> storedBy)
-    {
-        if (Copies?.Load(storedBy) is not { } unobserved)
-            return;
-
-        Copies.Dispose();
-        (Copies, UnknownSource) = (null, unobserved.GetType().Name);
-    }
-
     public IEnumerable<string> Remaining(IEnumerable<string> earlierNames, string? section)
     {
         if (section is null)
             return earlierNames;
 
         string[] names = [.. earlierNames.Where(name => ConfigurationPath.Combine(section, name) is var path && !Stored.Has(path) && !Stored.Drops(path))];
-        if (names.Length == 0 || Stored.ElementOf(section) is not { } element)
+        if (names.Length == 0 || Stored.ElementOf(section) is not { } element || Providers is not { } providers)
             return names;
-        if (Providers is not { } providers)
-            return UnknownSource is null ? names : [];
 
-        IEnumerable<string> agreeing =
-            from earlier in providers
-            let own = earlier.GetChildKeys([], section).ToArray()
-            where own.Length > 0 && !Stored.IsContradictedBy(earlier, element)
-            from name in own
-            select name;
-        return names.Intersect(agreeing, StringComparer.OrdinalIgnoreCase);
+        ILookup<string, IConfigurationProvider> suppliers = providers
+            .SelectMany(earlier => earlier.GetChildKeys([], section), static (earlier, name) => (earlier, name))
+            .ToLookup(static pair => pair.name, static pair => pair.earlier, StringComparer.OrdinalIgnoreCase);
+        IConfigurationProvider[] agreeing = [.. suppliers.SelectMany(static group => group).Distinct().Where(earlier => !Stored.IsContradictedBy(earlier, element))];
+        return names.Where(name => suppliers.Contains(name) ? suppliers[name].Any(agreeing.Contains) : HasUnknown && !Stored.HasText(element));
     }
 
     /// <summary>Answers for a key that is not stored, if the source that would supply it must not.</summary>
@@ -76,11 +62,11 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     {
         value = null;
         if (Stored.Drops(key))
-            return Providers?.Any(earlier => earlier.TryGet(key, out _)) != false || Copies?.WasHidden(key) == true;
-        if (Stored.ElementOf(key) is not { } element)
+            return HasUnknown || Providers?.Any(earlier => earlier.TryGet(key, out _)) != false || Copies?.WasHidden(key) == true;
+        if (Stored.ElementOf(key) is not { } element || Providers is not { } providers)
             return false;
-        if (Providers is not { } providers)
-            return UnknownSource is not null;
+        if (HasUnknown && Stored.HasText(element))
+            return true;
 
         IConfigurationProvider[] suppliers = Array.FindAll(providers, earlier => earlier.TryGet(key, out _));
         IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
@@ -97,12 +83,6 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <returns>Why the values must be rejected, or null.</returns>
     public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
     {
-        if (UnknownSource is not null && ListsIn(values, changed).Where(values.HasObjects).ToArray() is [_, ..] lists)
-        {
-            return new(OneLine($"A list of objects is stored at {Name(lists)}, and a plain ConfigurationBuilder cannot show whether the earlier "
-                + $"{UnknownSource} has keys for those objects. Call AddCoordination after you add that source, or use a ConfigurationManager."));
-        }
-
         using var scope = new SnapshotScope(new() { [provider] = values });
         IEnumerable<EarlierSources> withLists = All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists);
         string[] keys = [.. withLists.SelectMany(other => other.OverwritingDefaults(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
@@ -110,9 +90,6 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
             + "Store those keys too, or remove that element from the earlier source."));
     }
-
-    private static IEnumerable<string> ListsIn(ConfigurationValues values, IEnumerable<string> keys) =>
-        keys.Select(values.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase);
 
     private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
     {
@@ -123,7 +100,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     /// <summary>Lists the hidden keys whose null the binder would assign to a property, in the lists that contain some keys.</summary>
     private IEnumerable<string> OverwritingDefaults(IEnumerable<string> keys) =>
-        ListsIn(Stored, keys).SelectMany(HiddenAt)
+        keys.Select(Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(HiddenAt)
             .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key)));
 
     private bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();

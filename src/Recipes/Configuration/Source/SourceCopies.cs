@@ -50,6 +50,9 @@ internal sealed class SourceCopies : IDisposable
     /// <summary>The copies, the recorded providers and the stored providers, in their order.</summary>
     public IEnumerable<IConfigurationProvider> Providers => _providers.OfType<IConfigurationProvider>();
 
+    /// <summary>Whether an earlier source has neither a copy nor a recorded provider.</summary>
+    public bool HasUnknown { get; private set; }
+
     /// <summary>Whether a source is one of .NET's local ones, and changes only where its copy can follow.</summary>
     public static bool HasSureCopy(IConfigurationSource source, IConfigurationBuilder builder) => source is FileConfigurationSource file
         ? file.GetType().Namespace?.StartsWith(typeof(FileConfigurationSource).Namespace + ".", StringComparison.Ordinal) == true
@@ -59,8 +62,7 @@ internal sealed class SourceCopies : IDisposable
 
     /// <summary>Follows a load of the builder's own providers.</summary>
     /// <param name="storedBy">Returns the provider that one of this library's sources has built last, or null for another source.</param>
-    /// <returns>An earlier source whose keys are not known, or null.</returns>
-    public IConfigurationSource? Load(Func<IConfigurationSource, StoredProvider?> storedBy)
+    public void Load(Func<IConfigurationSource, StoredProvider?> storedBy)
     {
         for (int i = 0; i < _sources.Length; i++)
         {
@@ -73,7 +75,7 @@ internal sealed class SourceCopies : IDisposable
                 LoadCopy(_providers[i]!);
         }
 
-        return _sources.Where((_, i) => i < _position && _providers[i] is null).FirstOrDefault();
+        HasUnknown = _providers.Take(_position).Contains(null);
     }
 
     public bool WasHidden(string key) => _recentlyHidden is { IsEmpty: false } recent && recent.Any(keys => keys.Contains(key));

@@ -82,20 +82,52 @@ public sealed class PlainBuilderTests : HostFixture
         Assert.Equal(manager["L:0:Password"], root["L:0:Password"]);
     }
 
-    [Fact]
-    public async Task A_source_that_is_inserted_afterwards_makes_a_list_of_objects_invalid()
+    [Theory]
+    [InlineData("{}", Bob, "0:Name=bob")]
+    [InlineData("""{"L":[{"Password":"x"}]}""", Bob, "0:Name=bob 0:Password=x")]
+    [InlineData("""{"L":[{"Name":"bob","Password":"x"},{"Name":"amy"}]}""", Bob, "0:Name=bob 0:Password=x")]
+    [InlineData(EveWithPassword, """{"L":["bob"]}""", "0=bob")]
+    public async Task A_source_without_a_recorder_adds_its_keys_only_to_stored_objects(string local, string stored, string expected)
     {
-        await WriteAsync("/config", """{"A":1,"L":["bob"]}""");
-        IConfigurationBuilder builder = AddStored(new ConfigurationBuilder());
-        builder.Sources.Insert(0, new Vault(EveWithPassword));
+        await WriteAsync("/config", stored);
+        CoordinationConfigurationSource optional = Stored("/config");
+        optional.Optional = true;
+        IConfigurationBuilder inserted = AddStored(new ConfigurationBuilder());
+        inserted.Sources.Insert(0, new Vault(local));
+
+        foreach (IConfigurationBuilder builder in new[] { new ConfigurationBuilder().Add(new Vault(local)).Add(optional), inserted })
+        {
+            using var root = (ConfigurationRoot)builder.Build();
+            Assert.Equal((expected, null), (Show(root), root["L:1:Name"]));
+            Assert.Equal(expected.Contains("Password", StringComparison.Ordinal) ? "x" : null, root["L:0:Password"]);
+        }
+    }
+
+    [Fact]
+    public async Task Beside_a_source_without_a_recorder_defaults_apply_and_a_file_is_still_compared()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, Eve);
+        IConfigurationBuilder builder = new ConfigurationBuilder().AddJsonFile(Fallback).Add(new Vault("""{"L":[{"Key":"x"}]}""")).Add(Stored("/config"));
+
         using var root = (ConfigurationRoot)builder.Build();
-        Assert.Equal(("0=bob", null), (Show(root), root["L:0:Password"]));
 
-        await WriteAsync("/config", """{"A":2,"L":[{"Name":"bob"}]}""");
+        Assert.Equal(("0:Key=x 0:Name=bob", null), (Show(root), root["L:0:Roles:0"]));
+        Assert.Equal("default", root.GetSection("L").Get<User[]>()!.Single().Password);
+        await File.WriteAllTextAsync(Fallback, EveWithPassword);
+        Assert.Contains("'L:0:Password'", Assert.Throws<InvalidOperationException>(builder.Build).Message, StringComparison.Ordinal);
+    }
 
-        await UntilAsync(() => HostConfiguration.FindIn(root).Single().IsStale, "the change is rejected");
-        Assert.Equal(("0=bob", "1"), (Show(root), root["A"]));
-        Assert.Matches("'L'.*Vault.*Call AddCoordination after", Assert.Throws<InvalidOperationException>(builder.Build).Message);
+    [Fact]
+    public async Task A_started_host_compares_a_source_without_a_recorder()
+    {
+        await WriteAsync("/config", Bob);
+        using IHost host = new HostBuilder().ConfigureAppConfiguration(builder => builder.Add(new Vault(Eve)).Add(Stored("/config")))
+            .ConfigureServices(static services => services.AddCoordinationLiveOptions()).Build();
+
+        await host.StartAsync();
+
+        Assert.Equal("0:Name=bob", Show(host.Services.GetRequiredService<IConfiguration>()));
     }
 
     [Fact]
@@ -296,16 +328,13 @@ public sealed class PlainBuilderTests : HostFixture
     }
 
     [Fact]
-    public async Task A_file_source_that_reads_by_itself_is_compared_or_else_counts_as_unknown()
+    public async Task A_file_source_that_reads_by_itself_is_compared()
     {
         await WriteAsync("/config", Bob);
-        IConfigurationBuilder builder = new ConfigurationBuilder().Add(new OwnFile { Path = "own" }).Add(Stored("/config"));
 
         Exception conflict = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(new OwnFile { Path = "own" })));
-        Exception refusal = Assert.Throws<InvalidOperationException>(builder.Build);
 
         Assert.Contains("'L:0:Password'", conflict.Message, StringComparison.Ordinal);
-        Assert.Contains(nameof(OwnFile), refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
