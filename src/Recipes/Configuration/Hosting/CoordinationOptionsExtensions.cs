@@ -44,15 +44,21 @@ public static class CoordinationOptionsExtensions
             if (services.GetService<IConfiguration>() is IConfigurationRoot root)
             {
                 foreach (StoredProvider provider in root.Providers.OfType<StoredProvider>().Where(static provider => provider.Earlier.Copies is not null))
-                {
-                    provider.Earlier.Use(root);
-                    provider.RequestReview(notify: false);
-                }
+                    CompareWith(root, provider);
             }
 
             return Task.CompletedTask;
         }
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        private static void CompareWith(IConfigurationRoot root, StoredProvider provider)
+        {
+            string[] uncompared = provider.Earlier.HasUnknown ? [.. provider.Values.Lists] : [];
+            provider.Earlier.Use(root);
+            if (provider.Earlier.ConflictIn(provider.Values, uncompared) is { } conflict)
+                throw new InvalidOperationException(OneLine($"Cannot load configuration from {provider.Settings.Root}. {conflict.Message}"), conflict);
+            provider.RequestReview(notify: uncompared.SelectMany(provider.Earlier.HiddenAt).Any());
+        }
     }
 }

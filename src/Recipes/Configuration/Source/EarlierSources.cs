@@ -21,7 +21,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     public SourceCopies? Copies { get; set; }
 
     /// <summary>Whether <see cref="Providers"/> lacks one. Nothing shows that it contradicts a stored object, so it adds its keys to each.</summary>
-    private bool HasUnknown => Copies is { HasUnknown: true };
+    public bool HasUnknown => Copies is { HasUnknown: true };
 
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
@@ -75,9 +75,8 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     }
 
     /// <summary>Lists the keys of earlier sources at or under a path that read as null because of this provider.</summary>
-    public IEnumerable<string> HiddenAt(string path) => (Providers ?? []).SelectMany(earlier => KeysAt(earlier, path))
-        .Where(key => !Stored.Keys.ContainsKey(key) && TryReplace(key, out string? value) && value is null)
-        .Where(key => !All.SkipWhile(other => other != provider).Any(later => later.TryGet(key, out string? value) && value is not null));
+    public IEnumerable<string> HiddenAt(string path) => (Providers ?? []).SelectMany(earlier => KeysAt(earlier, path).Where(key => HasValue(earlier, key)))
+        .Where(key => !Stored.Keys.ContainsKey(key) && TryReplace(key, out string? value) && value is null && !IsSuppliedLater(key));
 
     /// <summary>Checks the list elements that a change concerns, in this provider and in those for which it is an earlier source.</summary>
     /// <returns>Why the values must be rejected, or null.</returns>
@@ -85,23 +84,39 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     {
         using var scope = new SnapshotScope(new() { [provider] = values });
         IEnumerable<EarlierSources> withLists = All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists);
-        string[] keys = [.. withLists.SelectMany(other => other.OverwritingDefaults(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
+        string[] keys = [.. withLists.SelectMany(other => other.NotHideable(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
         return keys.Length == 0 ? null : new(OneLine(
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
-            + "Store those keys too, or remove that element from the earlier source."));
+            + "Store those keys too, or remove that element from the earlier source."
+            + (withLists.Any(static other => other.HasUnknown) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "")));
     }
+
+    private static bool HasValue(IConfigurationProvider source, string key) => source.TryGet(key, out string? value) && value is not null;
 
     private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
     {
         IEnumerable<string> under = source.GetChildKeys([], path).Distinct(StringComparer.OrdinalIgnoreCase)
             .SelectMany(name => KeysAt(source, ConfigurationPath.Combine(path, name)));
-        return source.TryGet(path, out string? value) && value is not null ? under.Prepend(path) : under;
+        return source.TryGet(path, out _) ? under.Prepend(path) : under;
     }
 
-    /// <summary>Lists the hidden keys whose null the binder would assign to a property, in the lists that contain some keys.</summary>
-    private IEnumerable<string> OverwritingDefaults(IEnumerable<string> keys) =>
-        keys.Select(Stored.ListOf).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(HiddenAt)
-            .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key)));
+    /// <summary>Lists the keys for which a null would do harm, in the lists that contain some keys.</summary>
+    private IEnumerable<string> NotHideable(IEnumerable<string> keys) => keys.Select(Stored.ListOf).OfType<string>()
+        .Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(list => HasUnknown ? ErasingUnknown(list) : OverwritingDefaults(list));
+
+    /// <summary>Lists the hidden keys whose null the binder would assign to a property.</summary>
+    private IEnumerable<string> OverwritingDefaults(string list) => HiddenAt(list)
+        .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key)));
+
+    /// <summary>Lists the further keys of the elements that contradict a stored object. A null would also hide an unknown source's value.</summary>
+    private IEnumerable<string> ErasingUnknown(string list) =>
+        from earlier in Providers ?? []
+        from key in KeysAt(earlier, list)
+        where !Stored.Has(key) && !Stored.Drops(key) && !IsSuppliedLater(key)
+        where Stored.ElementOf(key) is { } element && !Stored.HasText(element) && Stored.IsContradictedBy(earlier, element)
+        select key;
+
+    private bool IsSuppliedLater(string key) => All.SkipWhile(other => other != provider).Any(later => HasValue(later, key));
 
     private bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();
 }

@@ -103,31 +103,55 @@ public sealed class PlainBuilderTests : HostFixture
         }
     }
 
-    [Fact]
-    public async Task Beside_a_source_without_a_recorder_defaults_apply_and_a_file_is_still_compared()
+    [Theory]
+    [InlineData("""{"L":[{"Name":"eve"},{"Name":"amy","Password":"x"}]}""")]
+    [InlineData("""{"L":[{"Name":"bob","Key":""}]}""")]
+    public async Task Beside_a_source_without_a_recorder_its_keys_and_the_defaults_apply(string file)
     {
         await WriteAsync("/config", Bob);
-        await File.WriteAllTextAsync(Fallback, Eve);
-        IConfigurationBuilder builder = new ConfigurationBuilder().AddJsonFile(Fallback).Add(new Vault("""{"L":[{"Key":"x"}]}""")).Add(Stored("/config"));
+        await File.WriteAllTextAsync(Fallback, file);
 
-        using var root = (ConfigurationRoot)builder.Build();
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().AddJsonFile(Fallback).Add(new Vault("""{"L":[{"Key":"x"}]}"""))
+            .Add(Stored("/config")).Build();
 
-        Assert.Equal(("0:Key=x 0:Name=bob", null), (Show(root), root["L:0:Roles:0"]));
+        Assert.Equal("0:Key=x 0:Name=bob", Show(root));
         Assert.Equal("default", root.GetSection("L").Get<User[]>()!.Single().Password);
-        await File.WriteAllTextAsync(Fallback, EveWithPassword);
-        Assert.Contains("'L:0:Password'", Assert.Throws<InvalidOperationException>(builder.Build).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(EveWithPassword, "L:0:Password")]
+    [InlineData("""{"L":[{"Name":"eve","Password":null}]}""", "L:0:Password")]
+    [InlineData(Eve, "L:0:Roles:0")]
+    public async Task A_key_that_a_source_without_a_recorder_may_have_is_not_hidden(string file, string key)
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, file);
+        IConfigurationBuilder Earlier() => new ConfigurationBuilder().AddJsonFile(Fallback).Add(new Vault($$"""{"{{key}}":"secret"}"""));
+
+        Exception refusal = Assert.Throws<InvalidOperationException>(Earlier().Add(Stored("/config")).Build);
+        using ConfigurationRoot recorded = Build(Earlier());
+
+        Assert.Matches($"'{key}'.*call AddCoordination after", refusal.Message);
+        Assert.Equal("secret", recorded[key]);
     }
 
     [Fact]
     public async Task A_started_host_compares_a_source_without_a_recorder()
     {
         await WriteAsync("/config", Bob);
-        using IHost host = new HostBuilder().ConfigureAppConfiguration(builder => builder.Add(new Vault(Eve)).Add(Stored("/config")))
+        using IHost hiding = HostAfter(Eve), rejecting = HostAfter(EveWithPassword);
+        var configuration = hiding.Services.GetRequiredService<IConfiguration>();
+        IChangeToken reload = configuration.GetReloadToken();
+
+        await hiding.StartAsync();
+        Exception refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => rejecting.StartAsync());
+
+        Assert.Equal("0:Name=bob", Show(configuration));
+        Assert.Contains("'L:0:Password'", refusal.Message, StringComparison.Ordinal);
+        await UntilAsync(() => reload.HasChanged, "the listeners are notified");
+
+        IHost HostAfter(string vault) => new HostBuilder().ConfigureAppConfiguration(builder => builder.Add(new Vault(vault)).Add(Stored("/config")))
             .ConfigureServices(static services => services.AddCoordinationLiveOptions()).Build();
-
-        await host.StartAsync();
-
-        Assert.Equal("0:Name=bob", Show(host.Services.GetRequiredService<IConfiguration>()));
     }
 
     [Fact]
