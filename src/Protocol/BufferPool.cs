@@ -5,7 +5,7 @@ using System.Numerics;
 namespace Coordination.Protocol;
 
 /// <summary>
-/// Pools the buffers of connections. The shared pool keeps dozens of arrays of each size, even when a limited heap is full. Arrays that are
+/// Pools byte buffers. The shared pool keeps dozens of arrays of each size, even when a limited heap is full. Arrays that are
 /// large for the heap are therefore held weakly: they are reused until a full collection frees them.
 /// </summary>
 internal static class BufferPool
@@ -19,16 +19,18 @@ internal static class BufferPool
     private static readonly ConcurrentStack<WeakReference<byte[]>>[] Large =
         [.. Enumerable.Range(0, MaxSizeBits + 1).Select(static _ => new ConcurrentStack<WeakReference<byte[]>>())];
 
-    public static byte[] Rent(int length) => IsLarge(length) ? RentLarge(length) : ArrayPool<byte>.Shared.Rent(length);
+    public static byte[] Rent(int length) =>
+        IsLarge(length) ? RentLarge(length) : ByteArrays.RetryAfterCollection(static length => ArrayPool<byte>.Shared.Rent(length), length);
 
     public static byte[] RentExactly(int length) => IsLarge(length) ? ByteArrays.Allocate(length) : Rent(length);
 
     public static void Return(byte[] bytes)
     {
-        if (IsLarge(bytes.Length))
-            Large[int.Log2(bytes.Length)].Push(new(bytes));
-        else
+        // An exact array that is less than twice the largest shared size is dropped, because no large request would take it.
+        if (!IsLarge(bytes.Length))
             ArrayPool<byte>.Shared.Return(bytes);
+        else if (bytes.Length >= 2 * MaxShared)
+            Large[int.Log2(bytes.Length)].Push(new(bytes));
     }
 
     // The shared pool allocates still larger arrays without keeping them.

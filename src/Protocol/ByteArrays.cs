@@ -7,11 +7,18 @@ internal static class ByteArrays
     public static byte[] Allocate(int length, bool pinned = false) =>
         RetryAfterCollection(static array => GC.AllocateUninitializedArray<byte>(array.length, array.pinned), (length, pinned));
 
+    public static byte[] Copy(ReadOnlySpan<byte> bytes)
+    {
+        byte[] copy = Allocate(bytes.Length);
+        bytes.CopyTo(copy);
+        return copy;
+    }
+
     /// <summary>
     /// Under a heap limit, the collector can refuse a large array while the memory that it has kept for reuse would hold it. Only an
     /// aggressive collection releases that memory.
     /// </summary>
-    public static byte[] RetryAfterCollection<TState>(Func<TState, byte[]> allocate, TState state)
+    public static T[] RetryAfterCollection<T, TState>(Func<TState, T[]> allocate, TState state)
     {
         try
         {

@@ -35,6 +35,11 @@ public sealed class OneHomeTests
         Containing(name, "src"),
         file => Repository.Parse(file).DescendantTokens().Any(token => token.Text.Contains(name, StringComparison.Ordinal)));
 
+    /// <summary>The shared pool does not retry an allocation that a nearly full heap refuses.</summary>
+    [Fact]
+    public void The_server_rents_bytes_only_from_its_own_pool() => Assert.Equal(
+        ["src/Protocol/BufferPool.cs"], Containing("ArrayPool<byte>", "src/Protocol").Concat(Containing("ArrayPool<byte>", "src/Server")));
+
     private static IEnumerable<string> Containing(string text, string folder) =>
         Repository.Sources(folder).Where(file => Repository.Text(file).Contains(text, StringComparison.Ordinal));
 

@@ -127,7 +127,7 @@ internal static class QuorumPacketReader
             return false;
 
         int length = (int)Math.Min(bytes.Length, DataOffset + (2L * maxData) + sizeof(int));
-        byte[] rented = ArrayPool<byte>.Shared.Rent(length);
+        byte[] rented = BufferPool.Rent(length);
         try
         {
             bytes.Slice(0, length).CopyTo(rented);
@@ -135,7 +135,7 @@ internal static class QuorumPacketReader
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(rented);
+            BufferPool.Return(rented);
         }
     }
 

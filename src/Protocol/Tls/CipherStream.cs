@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Threading.Tasks.Sources;
 
 namespace Coordination.Protocol;
@@ -74,7 +73,7 @@ internal sealed class CipherStream(Stream network, RecordSplitter? splitter) : S
     public void Reserve(int count)
     {
         if (_output.Length - _outputEnd < count)
-            MoveOutput(ArrayPool<byte>.Shared.Rent(Output.Length + count));
+            MoveOutput(BufferPool.Rent(Output.Length + count));
     }
 
     /// <summary>Collects asynchronous writes to the network until <see cref="SendBatchAsync"/>.</summary>
@@ -100,7 +99,7 @@ internal sealed class CipherStream(Stream network, RecordSplitter? splitter) : S
         }
 
         await sending.ConfigureAwait(false);
-        ArrayPool<byte>.Shared.Return(batch);
+        BufferPool.Return(batch);
     }
 
     public override int Read(Span<byte> buffer)
@@ -217,7 +216,7 @@ internal sealed class CipherStream(Stream network, RecordSplitter? splitter) : S
     {
         Output.CopyTo(target);
         if (_output.Length > 0)
-            ArrayPool<byte>.Shared.Return(_output);
+            BufferPool.Return(_output);
         (_output, _outputStart, _outputEnd) = (target, 0, _outputEnd - _outputStart);
     }
 }

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Tree;
@@ -46,7 +47,12 @@ internal sealed class SnapshotPart
     public ReadOnlySpan<byte> KeepData(ReadOnlySpan<byte> data)
     {
         if (_data.Length - _dataEnd < data.Length)
-            Array.Resize(ref _data, Math.Max(_data.Length * 2, _dataEnd + data.Length));
+        {
+            byte[] larger = ByteArrays.Allocate(Math.Max(_data.Length * 2, _dataEnd + data.Length));
+            _data.AsSpan(0, _dataEnd).CopyTo(larger);
+            _data = larger;
+        }
+
         data.CopyTo(_data.AsSpan(_dataEnd));
         return _data.AsSpan(_dataEnd, data.Length);
     }

@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Coordination.Protocol;
 
 namespace Coordination.Server.Tree;
 
@@ -30,11 +30,11 @@ internal static class TreeDigest
     public static uint OfZnode(string path, ReadOnlySpan<byte> data, in PersistedStat stat)
     {
         int bound = Encoding.UTF8.GetMaxByteCount(path.Length);
-        byte[]? rented = bound > ShortPath ? ArrayPool<byte>.Shared.Rent(bound) : null;
+        byte[]? rented = bound > ShortPath ? BufferPool.Rent(bound) : null;
         Span<byte> bytes = rented ?? stackalloc byte[ShortPath];
         uint share = OfZnode(bytes[..Encoding.UTF8.GetBytes(path, bytes)], data, stat);
         if (rented is not null)
-            ArrayPool<byte>.Shared.Return(rented);
+            BufferPool.Return(rented);
         return share;
     }
 

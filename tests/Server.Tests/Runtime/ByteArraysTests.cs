@@ -31,5 +31,18 @@ public sealed class ByteArraysTests
     }
 
     [Fact]
+    public void The_pool_keeps_nothing_for_an_array_that_it_cannot_rent_again()
+    {
+        int largestShared = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes < 4L << 30 ? 64 << 10 : 64 << 20;
+        byte[] bytes = BufferPool.RentExactly(largestShared + 1);
+        BufferPool.Return(BufferPool.RentExactly(bytes.Length));
+        long before = GC.GetAllocatedBytesForCurrentThread();
+
+        BufferPool.Return(bytes);
+
+        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+    }
+
+    [Fact]
     public void An_array_that_never_fits_still_fails() => Assert.Throws<OutOfMemoryException>(static () => ByteArrays.Allocate(TooLong));
 }

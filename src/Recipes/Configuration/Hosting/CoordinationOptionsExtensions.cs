@@ -31,7 +31,7 @@ public static class CoordinationOptionsExtensions
         return services;
     }
 
-    /// <summary>When the host starts, logs the entries that the configuration providers buffered before logging was available.</summary>
+    /// <summary>When the host starts, logs what the configuration providers have buffered, and compares their lists with the real sources.</summary>
     private sealed class ConfigurationLogHandover(IServiceProvider services) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)

@@ -175,6 +175,6 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     {
         writer.Flush();
         HeldBytes += bytes.Length;
-        _held.Enqueue(bytes.WrittenSpan.ToArray());
+        _held.Enqueue(ByteArrays.Copy(bytes.WrittenSpan));
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net;
 using System.Security.Authentication;
 using Coordination.Protocol;
@@ -72,11 +71,11 @@ internal sealed class PolledTlsConnection(
         // small space would never fill, and a large one would overflow and double the buffer each time.
         int wanted = Math.Min(Received.Length, ReadTarget - Received.Length);
         capacity = Math.Clamp(wanted, FullRecord, MaxRead);
-        byte[] ciphertext = ArrayPool<byte>.Shared.Rent(capacity);
+        byte[] ciphertext = BufferPool.Rent(capacity);
         int count = TcpSocket.Receive(Descriptor, ciphertext.AsSpan(0, capacity));
         if (count > 0)
             Decrypt(ciphertext.AsMemory(0, count));
-        ArrayPool<byte>.Shared.Return(ciphertext);
+        BufferPool.Return(ciphertext);
         return count;
     }
 

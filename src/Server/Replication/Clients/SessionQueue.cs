@@ -228,7 +228,7 @@ internal sealed class SessionQueue
     private void Grow()
     {
         int length = Math.Max(4, _entries.Length * 2);
-        Entry[] larger = length > MaxKeptEntries ? ArrayPool<Entry>.Shared.Rent(length) : new Entry[length];
+        Entry[] larger = length > MaxKeptEntries ? ByteArrays.RetryAfterCollection(static n => ArrayPool<Entry>.Shared.Rent(n), length) : new Entry[length];
         for (int i = 0; i < Count; i++)
             larger[i] = At(i);
         Replace(larger);

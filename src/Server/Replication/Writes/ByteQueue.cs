@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Server.Replication;
 
 internal sealed class ByteQueue
@@ -36,7 +38,7 @@ internal sealed class ByteQueue
         int length = _end - _start;
 
         // Compact in place only if the content fills at most half of the array, which keeps the amortized cost constant.
-        byte[] target = (long)(length + more) * 2 <= _bytes.Length ? _bytes : new byte[Math.Max(256, checked((length + more) * 2))];
+        byte[] target = (long)(length + more) * 2 <= _bytes.Length ? _bytes : ByteArrays.Allocate(Math.Max(256, checked((length + more) * 2)));
         _bytes.AsSpan(_start, length).CopyTo(target);
         (_bytes, _start, _end) = (target, 0, length);
     }

@@ -95,7 +95,7 @@ internal sealed class ForwardedRequests
     {
         while (_requests.TryPeek(out ClientWrite request))
         {
-            parked.Add(request, _records.Content[..request.Length].ToArray());
+            parked.Add(request, ByteArrays.Copy(_records.Content[..request.Length]));
             Dequeue();
         }
     }

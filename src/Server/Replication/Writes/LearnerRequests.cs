@@ -28,7 +28,7 @@ internal sealed class LearnerRequests(
         if (MayTakeNow)
             Take(learner, packet.Zxid, packet.Data, packet.AuthInfo);
         else
-            HoldBack(new HeldBack(learner, packet.Zxid, packet.Data.ToArray(), packet.AuthInfo.ToArray()), packet.Length);
+            HoldBack(new HeldBack(learner, packet.Zxid, ByteArrays.Copy(packet.Data), packet.AuthInfo.ToArray()), packet.Length);
     }
 
     /// <summary>Handles a learner's query whether a reconnecting client may resume its session.</summary>

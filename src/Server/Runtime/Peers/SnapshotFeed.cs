@@ -106,7 +106,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
         }
 
         if (_value.Length < length)
-            _value = new byte[length];
+            _value = ByteArrays.Allocate(length);
         int filled = 0;
         while (filled < length)
         {

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Storage;
 using Coordination.Server.Threading;
@@ -41,7 +42,7 @@ internal sealed class CommitDelay(MonotonicClock clock)
         }
         else if (joinsQueue && batch.Entries.Count == 1 && !mustWrite && !TrySkip())
         {
-            (_delayed, _delayedAt, DueAt) = (batch[0].ToArray(), clock.Provider.GetTimestamp(), clock.Milliseconds + MaxDelay);
+            (_delayed, _delayedAt, DueAt) = (ByteArrays.Copy(batch[0]), clock.Provider.GetTimestamp(), clock.Milliseconds + MaxDelay);
             batch.Clear();
         }
     }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
@@ -35,7 +34,7 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
 {
     private const int MinBuffer = 64 * 1024;
     private readonly long _fileLength = file.Length;
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(MinBuffer);
+    private byte[] _buffer = BufferPool.Rent(MinBuffer);
     private long _bufferOffset;
     private int _bufferLength;
     private int _entryStart;
@@ -120,7 +119,7 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
     {
         file.Dispose();
         if (_buffer.Length > 0)
-            ArrayPool<byte>.Shared.Return(_buffer);
+            BufferPool.Return(_buffer);
         _buffer = [];
     }
 
@@ -131,10 +130,10 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
 
         // Keep the part of the record that is already buffered, so that no byte is read twice.
         int kept = Offset < _bufferOffset ? 0 : (int)Math.Max(0, _bufferOffset + _bufferLength - Offset);
-        byte[] target = length > _buffer.Length ? ArrayPool<byte>.Shared.Rent(length) : _buffer;
+        byte[] target = length > _buffer.Length ? BufferPool.Rent(length) : _buffer;
         _buffer.AsSpan(_bufferLength - kept, kept).CopyTo(target);
         if (target != _buffer)
-            ArrayPool<byte>.Shared.Return(_buffer);
+            BufferPool.Return(_buffer);
 
         (_buffer, _bufferOffset, _bufferLength) = (target, Offset, kept);
         _bufferLength += file.Read(_buffer.AsSpan(kept), Offset + kept);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Coordination.Protocol;
 
@@ -88,14 +87,14 @@ internal static class LogTail
     /// <summary>Returns the offset after the last nonzero byte, or <paramref name="start"/> if there is none.</summary>
     public static long FindDataEnd(IDiskFile file, long start)
     {
-        byte[] chunk = ArrayPool<byte>.Shared.Rent(ChunkLength);
+        byte[] chunk = BufferPool.Rent(ChunkLength);
         try
         {
             return FindDataEnd(file, start, chunk);
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(chunk);
+            BufferPool.Return(chunk);
         }
     }
 

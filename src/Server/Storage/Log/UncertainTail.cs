@@ -1,4 +1,4 @@
-using System.Buffers;
+using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
@@ -22,7 +22,7 @@ internal static class UncertainTail
     {
         long end = LogTail.FindDataEnd(file, 0);
         long start = Math.Max(0, Math.Min(end - LogTail.MaxUnsyncedBytes, lastRecord));
-        byte[] chunk = ArrayPool<byte>.Shared.Rent(ChunkLength);
+        byte[] chunk = BufferPool.Rent(ChunkLength);
         try
         {
             for (long at = start; at < end;)
@@ -36,7 +36,7 @@ internal static class UncertainTail
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(chunk);
+            BufferPool.Return(chunk);
         }
 
         return Math.Max(0, end - start);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Coordination.Protocol;
 using Snappier;
 
 namespace Coordination.Server.Storage;
@@ -77,7 +78,7 @@ internal sealed class SnappyBlockStream(Stream source) : Stream
         if (length is < 0 or > MaxBlockLength)
             throw new InvalidDataException(Invariant($"a Snappy block has the length {length}; the limit is {MaxBlockLength} bytes"));
         if (buffer.Length < length)
-            buffer = new byte[length];
+            buffer = ByteArrays.Allocate(length);
         return buffer.AsSpan(0, length);
     }
 

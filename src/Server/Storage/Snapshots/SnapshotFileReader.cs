@@ -194,7 +194,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
             return true;
 
         Hash();
-        byte[] target = length <= _buffer.Length ? _buffer : new byte[length];
+        byte[] target = length <= _buffer.Length ? _buffer : ByteArrays.Allocate(length);
         _buffer.AsSpan(_position, _end - _position).CopyTo(target);
         _before += _position;
         _end -= _position;
