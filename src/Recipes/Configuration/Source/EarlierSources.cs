@@ -53,7 +53,8 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             .SelectMany(earlier => earlier.GetChildKeys([], section), static (earlier, name) => (earlier, name))
             .ToLookup(static pair => pair.name, static pair => pair.earlier, StringComparer.OrdinalIgnoreCase);
         IConfigurationProvider[] agreeing = [.. suppliers.SelectMany(static group => group).Distinct().Where(earlier => !Stored.IsContradictedBy(earlier, element))];
-        return names.Where(name => suppliers.Contains(name) ? suppliers[name].Any(agreeing.Contains) : HasUnknown && !Stored.HasText(element));
+        return names.Where(name => suppliers[name].Any(agreeing.Contains)
+            || (HasUnknown && !Stored.HasText(element) && suppliers[name].All(earlier => IsEmptyAt(earlier, ConfigurationPath.Combine(section, name)))));
     }
 
     /// <summary>Answers for a key that is not stored, if the source that would supply it must not.</summary>
@@ -69,6 +70,9 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             return true;
 
         IConfigurationProvider[] suppliers = Array.FindAll(providers, earlier => earlier.TryGet(key, out _));
+        if (HasUnknown && suppliers is [var latest, ..] && IsEmptyAt(latest, key))
+            return Copies?.WasHidden(key) == true;
+
         IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
         agreeing?.TryGet(key, out value);
         return agreeing != suppliers.FirstOrDefault() || Copies?.WasHidden(key) == true;
@@ -93,6 +97,10 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     private static bool HasValue(IConfigurationProvider source, string key) => source.TryGet(key, out string? value) && value is not null;
 
+    /// <summary>An empty value is the usual placeholder for a secret. It gives a stored element nothing, so an unknown source may override it.</summary>
+    private static bool IsEmptyAt(IConfigurationProvider source, string path) =>
+        KeysAt(source, path).All(key => !source.TryGet(key, out string? value) || string.IsNullOrEmpty(value));
+
     private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
     {
         IEnumerable<string> under = source.GetChildKeys([], path).Distinct(StringComparer.OrdinalIgnoreCase)
@@ -108,15 +116,15 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     private IEnumerable<string> OverwritingDefaults(string list) => HiddenAt(list)
         .Where(key => !KeySections.IsIndex(ConfigurationPath.GetSectionKey(key)) && !HasChildren(key) && HasChildren(KeyReads.ParentOf(key)));
 
-    /// <summary>Lists the further keys of the elements that contradict a stored object. A null would also hide an unknown source's value.</summary>
+    /// <summary>Lists the further values of the elements that contradict a stored object. A null would also hide an unknown source's value.</summary>
     private IEnumerable<string> ErasingUnknown(string list) =>
         from earlier in Providers ?? []
         from key in KeysAt(earlier, list)
-        where !Stored.Has(key) && !Stored.Drops(key) && !IsSuppliedLater(key)
+        where !Stored.Has(key) && !Stored.Drops(key) && !IsEmptyAt(earlier, key) && !IsSuppliedLater(key)
         where Stored.ElementOf(key) is { } element && !Stored.HasText(element) && Stored.IsContradictedBy(earlier, element)
         select key;
 
-    private bool IsSuppliedLater(string key) => All.SkipWhile(other => other != provider).Any(later => HasValue(later, key));
+    private bool IsSuppliedLater(string key) => All.SkipWhile(other => other != provider).Skip(1).Any(later => HasValue(later, key));
 
     private bool HasChildren(string path) => All.Aggregate(Enumerable.Empty<string>(), (names, source) => source.GetChildKeys(names, path)).Any();
 }

@@ -16,6 +16,9 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed class SourceCopies : IDisposable
 {
+    /// <summary>The type is in a package that this library does not reference.</summary>
+    private const string KeyPerFileSource = "Microsoft.Extensions.Configuration.KeyPerFile.KeyPerFileConfigurationSource";
+
     private static readonly TimeSpan FileLoadTime = TimeSpan.FromSeconds(1);
 
     private readonly IConfigurationSource[] _sources;
@@ -43,6 +46,7 @@ internal sealed class SourceCopies : IDisposable
             FileConfigurationSource file => CopyOfFile(file, builder),
             StreamConfigurationSource stream => CopyOfStream(stream, builder),
             ChainedConfigurationSource => Watch(source.Build(builder)),
+            _ when source.GetType().FullName == KeyPerFileSource => CopyOfFolder(source, builder),
             _ => HasSureCopy(source, builder) ? source.Build(builder) : null,
         })];
     }
@@ -138,6 +142,16 @@ internal sealed class SourceCopies : IDisposable
             return reloads || source.FileProvider is null ? null : copy;
 
         _observed.Add(files);
+        return copy;
+    }
+
+    /// <summary>The copy watches the folder itself, so it changes a moment before or after the application's provider.</summary>
+    private IConfigurationProvider CopyOfFolder(IConfigurationSource source, IConfigurationBuilder builder)
+    {
+        IConfigurationProvider copy = source.Build(builder);
+        _subscriptions.Add(ChangeToken.OnChange(copy.GetReloadToken, OnChanged));
+        if (copy is IDisposable watcher)
+            _subscriptions.Add(watcher);
         return copy;
     }
 

@@ -106,6 +106,8 @@ public sealed class PlainBuilderTests : HostFixture
     [Theory]
     [InlineData("""{"L":[{"Name":"eve"},{"Name":"amy","Password":"x"}]}""")]
     [InlineData("""{"L":[{"Name":"bob","Key":""}]}""")]
+    [InlineData("""{"L":[{"Name":"eve","Key":""}]}""")]
+    [InlineData("""{"L":[{"Name":"eve","Key":null}]}""")]
     public async Task Beside_a_source_without_a_recorder_its_keys_and_the_defaults_apply(string file)
     {
         await WriteAsync("/config", Bob);
@@ -120,7 +122,6 @@ public sealed class PlainBuilderTests : HostFixture
 
     [Theory]
     [InlineData(EveWithPassword, "L:0:Password")]
-    [InlineData("""{"L":[{"Name":"eve","Password":null}]}""", "L:0:Password")]
     [InlineData(Eve, "L:0:Roles:0")]
     public async Task A_key_that_a_source_without_a_recorder_may_have_is_not_hidden(string file, string key)
     {
@@ -133,6 +134,50 @@ public sealed class PlainBuilderTests : HostFixture
 
         Assert.Matches($"'{key}'.*call AddCoordination after", refusal.Message);
         Assert.Equal("secret", recorded[key]);
+    }
+
+    [Fact]
+    public async Task An_agreeing_element_does_not_replace_a_key_that_a_source_without_a_recorder_may_have()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, EveWithPassword);
+
+        Exception refusal = Assert.Throws<InvalidOperationException>(new ConfigurationBuilder().AddCommandLine(["--L:0:Password=old"]).AddJsonFile(Fallback)
+            .Add(new Vault("""{"L:0:Password":"secret"}""")).Add(Stored("/config")).Build);
+
+        Assert.Contains("'L:0:Password'", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"L":[{"Name":"eve","Password":""}]}""", "L__0__Password", "0:Password=secret")]
+    [InlineData(EveWithPassword, "L__0__Password", "0:Password=secret")]
+    [InlineData(Eve, "L__0__Roles__0", "0:Roles:0=secret")]
+    [InlineData(Eve, "L__0__Password", "0:Password=secret")]
+    public async Task A_folder_of_secrets_needs_no_recorder(string file, string secret, string expected)
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, file);
+        string folder = await WriteSecretAsync(secret, "secret");
+
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().AddJsonFile(Fallback).AddKeyPerFile(folder).Add(Stored("/config")).Build();
+        Assert.Equal($"0:Name=bob {expected}", Show(root));
+
+        await WriteAsync("/config", """{"L":[{"Name":"amy"}]}""");
+        await UntilAsync(() => Show(root) == $"0:Name=amy {expected}", "the new name applies");
+    }
+
+    [Fact]
+    public async Task A_folder_of_secrets_is_compared_again_when_it_reloads()
+    {
+        await WriteAsync("/config", Bob);
+        await WriteSecretAsync("L__0__Name", "eve");
+        string folder = await WriteSecretAsync("L__0__Roles__0", "admin");
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().AddKeyPerFile(folder, optional: false, reloadOnChange: true).Add(Stored("/config")).Build();
+        Assert.Equal("0:Name=bob", Show(root));
+
+        File.Delete(Path.Combine(folder, "L__0__Name"));
+
+        await UntilAsync(() => Show(root) == "0:Name=bob 0:Roles:0=admin", "the element no longer contradicts");
     }
 
     [Fact]
@@ -392,6 +437,13 @@ public sealed class PlainBuilderTests : HostFixture
 
     private static string Show(IConfiguration configuration) => string.Join(' ', configuration.GetSection("L").AsEnumerable(makePathsRelative: true)
         .Where(static pair => !string.IsNullOrEmpty(pair.Value)).Select(static pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal));
+
+    private async Task<string> WriteSecretAsync(string name, string value)
+    {
+        string folder = Directory.CreateDirectory(Fallback + ".secrets").FullName;
+        await File.WriteAllTextAsync(Path.Combine(folder, name), value);
+        return folder;
+    }
 
     private ConfigurationRoot Build(IConfigurationBuilder builder) => (ConfigurationRoot)AddStored(builder).Build();
 
