@@ -17,6 +17,9 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     /// <summary>Whether the provider is becoming the last one. A configuration lists it only after its first load.</summary>
     public bool IsBeingAdded { get; set; }
 
+    /// <summary>Whether the provider loads before the sources that follow it, so that it cannot tell which keys they will supply.</summary>
+    public bool LoadsEarly { get; set; }
+
     /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
     public SourceCopies? Copies { get; set; }
 
@@ -32,6 +35,13 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     private IConfigurationProvider[]? Providers => All is var all && all.IndexOf(provider) is >= 0 and var position ? [.. all.Take(position).Reverse()] : null;
 
     public static string Name(IEnumerable<string> keys) => string.Join(", ", keys.Take(MaxNamed + 1).Select(static (key, i) => i < MaxNamed ? $"'{key}'" : "..."));
+
+    public static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
+    {
+        IEnumerable<string> under = source.GetChildKeys([], path).Distinct(StringComparer.OrdinalIgnoreCase)
+            .SelectMany(name => KeysAt(source, ConfigurationPath.Combine(path, name)));
+        return source.TryGet(path, out _) ? under.Prepend(path) : under;
+    }
 
     /// <summary>Replaces the copies with the real providers of the configuration that contains the provider.</summary>
     public void Use(IConfigurationRoot root)
@@ -70,10 +80,11 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
             return true;
 
         IConfigurationProvider[] suppliers = Array.FindAll(providers, earlier => earlier.TryGet(key, out _));
-        if (HasUnknown && suppliers is [var latest, ..] && IsEmptyAt(latest, key))
+        IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
+        bool keepsPlaceholder = HasUnknown || (LoadsEarly && agreeing is null && !Stored.HasText(element));
+        if (keepsPlaceholder && suppliers is [var latest, ..] && IsEmptyAt(latest, key))
             return Copies?.WasHidden(key) == true;
 
-        IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
         agreeing?.TryGet(key, out value);
         return agreeing != suppliers.FirstOrDefault() || Copies?.WasHidden(key) == true;
     }
@@ -92,21 +103,14 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         return keys.Length == 0 ? null : new(OneLine(
             $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
             + "Store those keys too, or remove that element from the earlier source."
-            + (withLists.Any(static other => other.HasUnknown) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "")));
+            + (withLists.Any(static other => other.HasUnknown || other.LoadsEarly) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "")));
     }
 
     private static bool HasValue(IConfigurationProvider source, string key) => source.TryGet(key, out string? value) && value is not null;
 
-    /// <summary>An empty value is the usual placeholder for a secret. It gives a stored element nothing, so an unknown source may override it.</summary>
+    /// <summary>An empty value is the usual placeholder for a secret, which a source that is not known yet may supply.</summary>
     private static bool IsEmptyAt(IConfigurationProvider source, string path) =>
         KeysAt(source, path).All(key => !source.TryGet(key, out string? value) || string.IsNullOrEmpty(value));
-
-    private static IEnumerable<string> KeysAt(IConfigurationProvider source, string path)
-    {
-        IEnumerable<string> under = source.GetChildKeys([], path).Distinct(StringComparer.OrdinalIgnoreCase)
-            .SelectMany(name => KeysAt(source, ConfigurationPath.Combine(path, name)));
-        return source.TryGet(path, out _) ? under.Prepend(path) : under;
-    }
 
     /// <summary>Lists the keys for which a null would do harm, in the lists that contain some keys.</summary>
     private IEnumerable<string> NotHideable(IEnumerable<string> keys) => keys.Select(Stored.ListOf).OfType<string>()

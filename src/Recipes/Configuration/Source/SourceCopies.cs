@@ -16,9 +16,6 @@ namespace Coordination.Recipes;
 /// </remarks>
 internal sealed class SourceCopies : IDisposable
 {
-    /// <summary>The type is in a package that this library does not reference.</summary>
-    private const string KeyPerFileSource = "Microsoft.Extensions.Configuration.KeyPerFile.KeyPerFileConfigurationSource";
-
     private static readonly TimeSpan FileLoadTime = TimeSpan.FromSeconds(1);
 
     private readonly IConfigurationSource[] _sources;
@@ -42,11 +39,11 @@ internal sealed class SourceCopies : IDisposable
         _providers = [.. _sources.Select((source, i) => source switch
         {
             _ when i < position && ProviderRecorder.ProviderAt(builder, i) is { } real => real as StoredProvider ?? Watch(real),
+            _ when FolderCopy.Suits(source) => CopyOfFolder(source, builder),
             _ when i > position && !HasSureCopy(source, builder) => null,
             FileConfigurationSource file => CopyOfFile(file, builder),
             StreamConfigurationSource stream => CopyOfStream(stream, builder),
             ChainedConfigurationSource => Watch(source.Build(builder)),
-            _ when source.GetType().FullName == KeyPerFileSource => CopyOfFolder(source, builder),
             _ => HasSureCopy(source, builder) ? source.Build(builder) : null,
         })];
     }
@@ -138,20 +135,17 @@ internal sealed class SourceCopies : IDisposable
         (bool reloads, source.ReloadOnChange) = (source.ReloadOnChange, false);
         IConfigurationProvider copy = source.Build(builder);
         source.ReloadOnChange = reloads;
-        if (ObservedFiles.TryInstall(source, () => OnFileRead(copy)) is not { } files)
+        if (ObservedFiles.TryInstall(source, () => Follow(() => LoadCopy(copy))) is not { } files)
             return reloads || source.FileProvider is null ? null : copy;
 
         _observed.Add(files);
         return copy;
     }
 
-    /// <summary>The copy watches the folder itself, so it changes a moment before or after the application's provider.</summary>
-    private IConfigurationProvider CopyOfFolder(IConfigurationSource source, IConfigurationBuilder builder)
+    private FolderCopy CopyOfFolder(IConfigurationSource source, IConfigurationBuilder builder)
     {
-        IConfigurationProvider copy = source.Build(builder);
-        _subscriptions.Add(ChangeToken.OnChange(copy.GetReloadToken, OnChanged));
-        if (copy is IDisposable watcher)
-            _subscriptions.Add(watcher);
+        var copy = new FolderCopy(source.Build(builder));
+        _subscriptions.AddRange(ChangeToken.OnChange(copy.Reader.GetReloadToken, () => Follow(copy.Update)), copy);
         return copy;
     }
 
@@ -162,11 +156,11 @@ internal sealed class SourceCopies : IDisposable
         return real;
     }
 
-    private void OnFileRead(IConfigurationProvider copy)
+    private void Follow(Action updateCopy)
     {
         if (_owner.State.HasStarted && _owner.Values.HasLists)
             _ = KeepHiddenAsync();
-        LoadCopy(copy);
+        updateCopy();
         OnChanged();
     }
 

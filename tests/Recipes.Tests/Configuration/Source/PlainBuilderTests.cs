@@ -3,6 +3,7 @@ using System.Text;
 using Coordination.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Json;
+using Microsoft.Extensions.Configuration.KeyPerFile;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.FileProviders;
@@ -178,6 +179,56 @@ public sealed class PlainBuilderTests : HostFixture
         File.Delete(Path.Combine(folder, "L__0__Name"));
 
         await UntilAsync(() => Show(root) == "0:Name=bob 0:Roles:0=admin", "the element no longer contradicts");
+    }
+
+    [Fact]
+    public async Task The_keys_of_a_folder_stay_hidden_until_its_provider_has_reloaded()
+    {
+        await WriteAsync("/config", Bob);
+        await WriteSecretAsync("Other", "1");
+        await WriteSecretAsync("L__0__Name", "eve");
+        using var files = new ManualFiles(await WriteSecretAsync("L__0__Roles__0", "admin"));
+        var folder = new KeyPerFileConfigurationSource { FileProvider = files, ReloadOnChange = true, ReloadDelay = 0 };
+        using var root = (ConfigurationRoot)new ConfigurationBuilder().Add(folder).Add(Stored("/config")).Build();
+        List<string?> roles = [];
+        folder.IgnoreCondition = _ =>
+        {
+            roles.Add(root["L:0:Roles:0"]);
+            return false;
+        };
+
+        Array.ForEach(Directory.GetFiles(files.Root, "L__*"), File.Delete);
+        files.Changed.OnReload();
+
+        Assert.Equal([null, null], roles);
+    }
+
+    [Fact]
+    public async Task A_later_folder_of_secrets_can_supply_the_key_of_a_contradicting_element()
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, EveWithPassword);
+
+        using var root = (ConfigurationRoot)AddStored(new ConfigurationBuilder().AddJsonFile(Fallback))
+            .AddKeyPerFile(await WriteSecretAsync("L__0__Password", "secret")).Build();
+
+        Assert.Equal("0:Name=bob 0:Password=secret", Show(root));
+    }
+
+    [Theory]
+    [InlineData("""{"L:0:Password":"secret"}""", "secret")]
+    [InlineData("{}", "")]
+    public async Task A_placeholder_stays_for_a_source_that_is_added_later(string vault, string expected)
+    {
+        await WriteAsync("/config", Bob);
+        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"eve","Password":""}]}""");
+
+        foreach (IConfigurationBuilder builder in new IConfigurationBuilder[] { new ConfigurationBuilder(), new ConfigurationManager() })
+        {
+            IConfigurationRoot root = AddStored(builder.AddJsonFile(Fallback)).Add(new Vault(vault)).Build();
+            using var disposable = (IDisposable)root;
+            Assert.Equal(("bob", expected), (root["L:0:Name"], root.GetSection("L").Get<User[]>()!.Single().Password));
+        }
     }
 
     [Fact]
@@ -467,6 +518,13 @@ public sealed class PlainBuilderTests : HostFixture
             EnsureDefaults(builder);
             return new Vault(EveWithPassword).Build(builder);
         }
+    }
+
+    private sealed class ManualFiles(string root) : PhysicalFileProvider(root), IFileProvider
+    {
+        public ConfigurationReloadToken Changed { get => field.HasChanged ? field = new() : field; } = new();
+
+        IChangeToken IFileProvider.Watch(string filter) => Changed;
     }
 
     private sealed class User
