@@ -32,8 +32,20 @@ internal sealed class DashboardWindow : IAsyncDisposable
     public static async Task<DashboardWindow> OpenAsync(Chromium chromium, string address)
     {
         var window = new DashboardWindow(await chromium.OpenWindowAsync());
+
+        // If one module fails to load, no script runs, and a test would only time out.
+        ConcurrentQueue<string> failures = [];
+        window.Page.RequestFailed += (_, request) => Record(request, request.Failure);
+        window.Page.Response += (_, response) => Record(response.Request, response.Ok ? null : $"HTTP {response.Status}");
         await window.Page.GotoAsync(address);
+        Assert.Empty(failures);
         return window;
+
+        void Record(IRequest request, string? failure)
+        {
+            if (failure is not null && request.ResourceType == "script")
+                failures.Enqueue($"{failure}: {request.Url}");
+        }
     }
 
     /// <summary>Navigates to a route, and waits until the previous view has been removed.</summary>

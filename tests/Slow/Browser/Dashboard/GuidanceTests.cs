@@ -179,4 +179,18 @@ public sealed class GuidanceTests(Chromium chromium)
                 .map(cell => `${button.textContent} covers ${cell.textContent}`))
             """));
     }
+
+    [Fact]
+    public async Task A_page_whose_script_does_not_load_says_so()
+    {
+        await using Site site = await Site.StartAsync();
+        await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "locks");
+        ILocator message = window.Page.GetByText("scripts have not loaded");
+        await Assertions.Expect(message).ToHaveCountAsync(0);
+
+        await window.Page.RouteAsync("**/diff.js", static route => route.AbortAsync());
+        await window.Page.ReloadAsync();
+
+        await Assertions.Expect(message).ToBeVisibleAsync();
+    }
 }
