@@ -137,10 +137,9 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
             RequireOwnFallbackFile(builder);
 
         var provider = new CoordinationConfigurationProvider(this, Hosted is null ? StartPolicy.WithoutHost(this, builder) : null, builder as IConfigurationRoot);
-        provider.Earlier.LoadsEarly = Hosted is null;
-        provider.Earlier.IsBeingAdded = Hosted is null && builder is IConfigurationRoot && builder.Sources.LastOrDefault() == this;
         if (builder is not IConfigurationRoot && builder.Sources.IndexOf(this) is >= 0 and var position)
             provider.Earlier.Copies = new(builder, position, provider);
+        provider.Earlier.LoadsEarly = Hosted is null && (builder is IConfigurationRoot || provider.Earlier.Copies is { LacksLaterCopy: true });
         return provider;
     }
 

@@ -47,6 +47,8 @@ public static class CoordinationOptionsExtensions
                     CompareWith(root, provider);
             }
 
+            foreach (StoredProvider provider in HostConfiguration.FindIn(services.GetService<IConfiguration>()))
+                provider.CheckLists();
             return Task.CompletedTask;
         }
 

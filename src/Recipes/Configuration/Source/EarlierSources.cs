@@ -14,10 +14,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     private volatile IConfigurationRoot? _configuration = configuration;
 
-    /// <summary>Whether the provider is becoming the last one. A configuration lists it only after its first load.</summary>
-    public bool IsBeingAdded { get; set; }
-
-    /// <summary>Whether the provider loads before the sources that follow it, so that it cannot tell which keys they will supply.</summary>
+    /// <summary>Whether the first load precedes sources that may supply hidden keys, so that it cannot reject a list for lack of them.</summary>
     public bool LoadsEarly { get; set; }
 
     /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
@@ -28,8 +25,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     private ConfigurationValues Stored => SnapshotScope.ValuesOf(provider);
 
-    private List<IConfigurationProvider> All =>
-        [.. _configuration?.Providers ?? Copies?.Providers ?? [], .. IsBeingAdded ? [provider] : Array.Empty<IConfigurationProvider>()];
+    private List<IConfigurationProvider> All => [.. _configuration?.Providers ?? Copies?.Providers ?? []];
 
     /// <summary>The earlier providers, latest first, or null if they are not known.</summary>
     private IConfigurationProvider[]? Providers => All is var all && all.IndexOf(provider) is >= 0 and var position ? [.. all.Take(position).Reverse()] : null;
@@ -81,8 +77,7 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
         IConfigurationProvider[] suppliers = Array.FindAll(providers, earlier => earlier.TryGet(key, out _));
         IConfigurationProvider? agreeing = Array.Find(suppliers, earlier => !Stored.IsContradictedBy(earlier, element));
-        bool keepsPlaceholder = HasUnknown || (LoadsEarly && agreeing is null && !Stored.HasText(element));
-        if (keepsPlaceholder && suppliers is [var latest, ..] && IsEmptyAt(latest, key))
+        if (HasUnknown && suppliers is [var latest, ..] && IsEmptyAt(latest, key))
             return Copies?.WasHidden(key) == true;
 
         agreeing?.TryGet(key, out value);
@@ -95,22 +90,28 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     /// <summary>Checks the list elements that a change concerns, in this provider and in those for which it is an earlier source.</summary>
     /// <returns>Why the values must be rejected, or null.</returns>
-    public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
-    {
-        using var scope = new SnapshotScope(new() { [provider] = values });
-        IEnumerable<EarlierSources> withLists = All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists);
-        string[] keys = [.. withLists.SelectMany(other => other.NotHideable(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
-        return keys.Length == 0 ? null : new(OneLine(
-            $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
-            + "Store those keys too, or remove that element from the earlier source."
-            + (withLists.Any(static other => other.HasUnknown || other.LoadsEarly) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "")));
-    }
+    public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed) =>
+        ConflictAmong(values, changed, All.OfType<StoredProvider>().Select(static other => other.Earlier));
+
+    /// <summary>Checks some lists in this provider alone.</summary>
+    public InvalidDataException? OwnConflictIn(ConfigurationValues values, IEnumerable<string> lists) => ConflictAmong(values, lists, [this]);
 
     private static bool HasValue(IConfigurationProvider source, string key) => source.TryGet(key, out string? value) && value is not null;
 
     /// <summary>An empty value is the usual placeholder for a secret, which a source that is not known yet may supply.</summary>
     private static bool IsEmptyAt(IConfigurationProvider source, string path) =>
         KeysAt(source, path).All(key => !source.TryGet(key, out string? value) || string.IsNullOrEmpty(value));
+
+    private InvalidDataException? ConflictAmong(ConfigurationValues values, IEnumerable<string> changed, IEnumerable<EarlierSources> checkedSources)
+    {
+        using var scope = new SnapshotScope(new() { [provider] = values });
+        IEnumerable<EarlierSources> withLists = checkedSources.Where(static other => other.Stored.HasLists);
+        string[] keys = [.. withLists.SelectMany(other => other.NotHideable(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
+        return keys.Length == 0 ? null : new(OneLine(
+            $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
+            + "Store those keys too, or remove that element from the earlier source."
+            + (withLists.Any(static other => other.HasUnknown) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "")));
+    }
 
     /// <summary>Lists the keys for which a null would do harm, in the lists that contain some keys.</summary>
     private IEnumerable<string> NotHideable(IEnumerable<string> keys) => keys.Select(Stored.ListOf).OfType<string>()

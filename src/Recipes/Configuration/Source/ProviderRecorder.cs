@@ -14,6 +14,9 @@ internal sealed class ProviderRecorder : IConfigurationSource
     /// <summary>The providers of each builder's current build, by index. A source can build the earlier ones again in a builder of its own.</summary>
     private static readonly ConditionalWeakTable<IConfigurationBuilder, Dictionary<int, IConfigurationProvider>> Recorded = [];
 
+    [field: ThreadStatic]
+    private static bool IsRecording { get; set; }
+
     /// <summary>Puts the builder's only recorder before the first source that needs it, if there is one.</summary>
     public static void AddTo(IConfigurationBuilder builder, Func<IConfigurationSource, bool> needsRecorder)
     {
@@ -28,6 +31,16 @@ internal sealed class ProviderRecorder : IConfigurationSource
     /// <summary>Returns the provider that the current build has made from the source at an index, or null.</summary>
     public static IConfigurationProvider? ProviderAt(IConfigurationBuilder builder, int index) =>
         builder.Sources.Take(index + 1).OfType<ProviderRecorder>().Any() ? Recorded.GetOrCreateValue(builder).GetValueOrDefault(index) : null;
+
+    /// <summary>Lets the source that is being built act as a recorder.</summary>
+    /// <returns>The providers by index, which are complete once the builder has built all sources.</returns>
+    public static IReadOnlyDictionary<int, IConfigurationProvider> RecordAfter(IConfigurationBuilder builder, int index)
+    {
+        // A later source can build the earlier ones again, and must then find itself in the list.
+        if (!IsRecording && builder.Sources is List<IConfigurationSource> sources)
+            Record(builder, sources, [], index);
+        return Recorded.GetOrCreateValue(builder);
+    }
 
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
@@ -59,7 +72,16 @@ internal sealed class ProviderRecorder : IConfigurationSource
                 return source.Build(builder);
 
             CollectionsMarshal.AsSpan(sources)[index] = source;
-            providers[index] = source.Build(builder);
+            (bool wasRecording, IsRecording) = (IsRecording, true);
+            try
+            {
+                providers[index] = source.Build(builder);
+            }
+            finally
+            {
+                IsRecording = wasRecording;
+            }
+
             Record(builder, sources, providers, index);
             return providers[index];
         }

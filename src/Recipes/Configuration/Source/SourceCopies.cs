@@ -22,6 +22,7 @@ internal sealed class SourceCopies : IDisposable
     private readonly IConfigurationProvider?[] _providers;
     private readonly int _position;
     private readonly StoredProvider _owner;
+    private readonly IReadOnlyDictionary<int, IConfigurationProvider>? _recordedLater;
     private readonly List<IDisposable> _subscriptions = [];
     private readonly List<ObservedFiles> _observed = [];
 
@@ -46,6 +47,9 @@ internal sealed class SourceCopies : IDisposable
             ChainedConfigurationSource => Watch(source.Build(builder)),
             _ => HasSureCopy(source, builder) ? source.Build(builder) : null,
         })];
+        LacksLaterCopy = _providers.Skip(position + 1).Contains(null);
+        if (LacksLaterCopy)
+            _recordedLater = ProviderRecorder.RecordAfter(builder, position);
     }
 
     /// <summary>The copies, the recorded providers and the stored providers, in their order.</summary>
@@ -53,6 +57,9 @@ internal sealed class SourceCopies : IDisposable
 
     /// <summary>Whether an earlier source has neither a copy nor a recorded provider.</summary>
     public bool HasUnknown { get; private set; }
+
+    /// <summary>Whether a later source has no copy, so that its keys are known only after the owner has loaded.</summary>
+    public bool LacksLaterCopy { get; }
 
     /// <summary>Whether a source is one of .NET's local ones, and changes only where its copy can follow.</summary>
     public static bool HasSureCopy(IConfigurationSource source, IConfigurationBuilder builder) => source is FileConfigurationSource file
@@ -69,7 +76,7 @@ internal sealed class SourceCopies : IDisposable
         {
             ObservedFiles? files = i < _position ? _observed.Find(files => files.Source == _sources[i]) : null;
             if (_providers[i] is null or StoredProvider)
-                _providers[i] ??= storedBy(_sources[i]);
+                _providers[i] ??= storedBy(_sources[i]) ?? (i > _position && _recordedLater?.GetValueOrDefault(i) is { } later ? Watch(later) : null);
             else if (files is { WasRead: false })
                 _providers[i] = null; // The provider reads without its file provider.
             else if (files is null && !_real.Contains(_providers[i]!) && _sources[i] is not StreamConfigurationSource)

@@ -78,16 +78,18 @@ public sealed class EarlierSourceTests : HostFixture
     [Theory]
     [InlineData("eve", true)]
     [InlineData("bob", false)]
-    public async Task A_source_without_a_host_checks_its_first_load(string localName, bool fails)
+    public async Task A_source_without_a_host_checks_a_list_before_it_is_read(string localName, bool fails)
     {
         await WriteAsync("/config", """{"L":[{"Name":"bob"}]}""");
         using var configuration = new ConfigurationManager();
         configuration.AddInMemoryCollection([new("L:0:Name", localName), new("L:0:IsAdmin", "true")]);
 
-        Exception? error = Record.Exception(() => configuration.AddCoordination(Server.ConnectionString, "/config", AsJson));
+        configuration.AddCoordination(Server.ConnectionString, "/config", AsJson);
 
-        Assert.Equal(fails, error?.Message.Contains("'L:0:IsAdmin'", StringComparison.Ordinal) == true);
-        Assert.Equal($"0:IsAdmin=true 0:Name={localName}", Show(configuration));
+        if (fails)
+            Assert.Contains("'L:0:IsAdmin'", Assert.Throws<InvalidOperationException>(() => Show(configuration)).Message, StringComparison.Ordinal);
+        else
+            Assert.Equal("0:IsAdmin=true 0:Name=bob", Show(configuration));
     }
 
     [Fact]

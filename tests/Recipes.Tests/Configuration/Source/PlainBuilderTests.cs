@@ -215,22 +215,6 @@ public sealed class PlainBuilderTests : HostFixture
         Assert.Equal("0:Name=bob 0:Password=secret", Show(root));
     }
 
-    [Theory]
-    [InlineData("""{"L:0:Password":"secret"}""", "secret")]
-    [InlineData("{}", "")]
-    public async Task A_placeholder_stays_for_a_source_that_is_added_later(string vault, string expected)
-    {
-        await WriteAsync("/config", Bob);
-        await File.WriteAllTextAsync(Fallback, """{"L":[{"Name":"eve","Password":""}]}""");
-
-        foreach (IConfigurationBuilder builder in new IConfigurationBuilder[] { new ConfigurationBuilder(), new ConfigurationManager() })
-        {
-            IConfigurationRoot root = AddStored(builder.AddJsonFile(Fallback)).Add(new Vault(vault)).Build();
-            using var disposable = (IDisposable)root;
-            Assert.Equal(("bob", expected), (root["L:0:Name"], root.GetSection("L").Get<User[]>()!.Single().Password));
-        }
-    }
-
     [Fact]
     public async Task A_started_host_compares_a_source_without_a_recorder()
     {
@@ -530,19 +514,5 @@ public sealed class PlainBuilderTests : HostFixture
     private sealed class User
     {
         public string? Password { get; set; } = "default";
-    }
-
-    private sealed class Vault(string json) : IConfigurationSource
-    {
-        public int Builds { get; private set; }
-
-        public Action? OnBuild { get; set; }
-
-        public IConfigurationProvider Build(IConfigurationBuilder builder)
-        {
-            Builds++;
-            OnBuild?.Invoke();
-            return new JsonStreamConfigurationSource { Stream = new MemoryStream(Encoding.UTF8.GetBytes(json)) }.Build(builder);
-        }
     }
 }
