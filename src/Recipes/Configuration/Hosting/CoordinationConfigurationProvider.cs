@@ -136,19 +136,6 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
             ConfigurationLog.LogLoaded(Log.Logger, Source.Root, keys);
     }
 
-    protected override void OnStartWithout(Exception failure)
-    {
-        if (FileValues is null && !Source.Optional && !Policy.AcceptsLocalSettings)
-        {
-            // Nothing disposes a provider whose first load throws.
-            if (!State.HasStarted)
-                Loader!.Dispose();
-            throw CannotStart(failure);
-        }
-
-        AnnounceStartWithout(failure, hasFile: FileValues is not null);
-    }
-
     protected override void OnPublished(SourceSnapshot snapshot)
     {
         _reports.RecordChange(snapshot.Changed);
@@ -187,7 +174,18 @@ internal sealed class CoordinationConfigurationProvider : StoredProvider
         // A tool works with the values that it was told about.
         if (Policy.Tool is not null)
             loader.Dispose();
-        FinishStart(unanswered);
+        FinishStart(() =>
+        {
+            Exception failure = unanswered ?? State.Failure ?? new ObjectDisposedException(nameof(CoordinationClient));
+            if (FileValues is null && !Source.Optional && !Policy.AcceptsLocalSettings)
+            {
+                loader.Dispose();
+                throw CannotStart(failure);
+            }
+
+            AnnounceStartWithout(failure, hasFile: FileValues is not null);
+            return failure;
+        });
         Review();
     }
 

@@ -139,7 +139,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
         var provider = new CoordinationConfigurationProvider(this, Hosted is null ? StartPolicy.WithoutHost(this, builder) : null, builder as IConfigurationRoot);
         if (builder is not IConfigurationRoot && builder.Sources.IndexOf(this) is >= 0 and var position)
             provider.Earlier.Copies = new(builder, position, provider);
-        provider.Earlier.LoadsEarly = Hosted is null && (builder is IConfigurationRoot || provider.Earlier.Copies is { LacksLaterCopy: true });
+        provider.Earlier.IsIncomplete = Hosted is null;
         return provider;
     }
 

@@ -40,27 +40,16 @@ public static class CoordinationOptionsExtensions
             foreach (CoordinationConfigurationProvider provider in HostConfiguration.FindIn(services.GetService<IConfiguration>()))
                 provider.Log.Attach(logger);
 
-            // A plain builder has not shown its providers to each other.
+            // A source on a builder has loaded without knowing all the others.
             if (services.GetService<IConfiguration>() is IConfigurationRoot root)
             {
-                foreach (StoredProvider provider in root.Providers.OfType<StoredProvider>().Where(static provider => provider.Earlier.Copies is not null))
-                    CompareWith(root, provider);
+                foreach (StoredProvider provider in root.Providers.OfType<StoredProvider>().Where(static provider => provider.Earlier.IsIncomplete))
+                    provider.RequestReview(notify: provider.Earlier.CheckWith(root));
             }
 
-            foreach (StoredProvider provider in HostConfiguration.FindIn(services.GetService<IConfiguration>()))
-                provider.CheckLists();
             return Task.CompletedTask;
         }
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        private static void CompareWith(IConfigurationRoot root, StoredProvider provider)
-        {
-            string[] uncompared = provider.Earlier.HasUnknown ? [.. provider.Values.Lists] : [];
-            provider.Earlier.Use(root);
-            if (provider.Earlier.ConflictIn(provider.Values, uncompared) is { } conflict)
-                throw new InvalidOperationException(OneLine($"Cannot load configuration from {provider.Settings.Root}. {conflict.Message}"), conflict);
-            provider.RequestReview(notify: uncompared.SelectMany(provider.Earlier.HiddenAt).Any());
-        }
     }
 }

@@ -167,8 +167,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             provider.Log.Attach(_guards.Logger);
         _guards.Configuration = _configuration;
         Array.ForEach(waiting, static provider => provider.Load());
-        foreach (CoordinationConfigurationProvider provider in Providers)
-            provider.CheckLists();
         StartingValues.RequireRoots(waiting);
         foreach (CoordinationConfigurationProvider provider in waiting.Where(provider => redirected.Contains(provider.Hosted)))
             provider.Hosted!.Reads?.ThrowIfOutdated(provider);

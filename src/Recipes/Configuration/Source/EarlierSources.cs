@@ -8,16 +8,22 @@ namespace Coordination.Recipes;
 /// that null in place of a property's default, so <see cref="ConflictIn"/> rejects values that would hide such a key.
 /// </remarks>
 /// <param name="configuration">The configuration that contains the provider, or null if a builder has not told the provider about it.</param>
-internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRoot? configuration)
+internal sealed class EarlierSources(StoredProvider provider, IConfigurationRoot? configuration)
 {
     private const int MaxNamed = 5;
 
     private volatile IConfigurationRoot? _configuration = configuration;
 
-    /// <summary>Whether the first load precedes sources that may supply hidden keys, so that it cannot reject a list for lack of them.</summary>
-    public bool LoadsEarly { get; set; }
+    /// <summary>The keys that <see cref="RefuseHarmfulRead"/> found last, or null. A source that is added later can only remove some.</summary>
+    private volatile string[]? _harmful;
 
-    /// <summary>Takes the place of the configuration for a plain builder, until <see cref="Use"/>.</summary>
+    /// <summary>
+    /// Whether sources that supply hidden keys may still follow, until <see cref="CheckWith"/>. The first load then cannot reject a list for lack
+    /// of those keys, and <see cref="RefuseHarmfulRead"/> takes its place.
+    /// </summary>
+    public bool IsIncomplete { get; set; }
+
+    /// <summary>Takes the place of the configuration for a plain builder, until <see cref="CheckWith"/>.</summary>
     public SourceCopies? Copies { get; set; }
 
     /// <summary>Whether <see cref="Providers"/> lacks one. Nothing shows that it contradicts a stored object, so it adds its keys to each.</summary>
@@ -39,11 +45,33 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
         return source.TryGet(path, out _) ? under.Prepend(path) : under;
     }
 
-    /// <summary>Replaces the copies with the real providers of the configuration that contains the provider.</summary>
-    public void Use(IConfigurationRoot root)
+    /// <summary>Replaces the copies with the real providers of the complete configuration, and checks the lists against them.</summary>
+    /// <returns>Whether keys may have become hidden.</returns>
+    public bool CheckWith(IConfigurationRoot root)
     {
-        (SourceCopies? copies, _configuration, Copies) = (Copies, root, null);
+        (bool hadUnknown, SourceCopies? copies, _configuration, Copies) = (HasUnknown, Copies, root, null);
         copies?.Dispose();
+        using var scope = new SnapshotScope();
+        if (ConflictIn(Stored, Stored.Lists) is { } conflict)
+            throw CannotLoad(conflict);
+
+        IsIncomplete = false;
+        return hadUnknown && Stored.Lists.SelectMany(HiddenAt).Any();
+    }
+
+    /// <summary>Throws if the application reads a key whose null would overwrite a default, or lists a section that contains one.</summary>
+    /// <remarks>Refusing only the key is not enough, because the binder silently omits an element that throws.</remarks>
+    public void RefuseHarmfulRead(string path)
+    {
+        if (!IsIncomplete || !provider.Values.HasLists || SnapshotScope.Current is { Reads: null } || (_harmful is { } known && !Includes(known, path)))
+            return;
+
+        using var scope = new SnapshotScope();
+        string[] harmful = _harmful = [.. NotHideable(Stored.Lists)];
+        if (Includes(harmful, path))
+            throw CannotLoad(Conflict(harmful, " A later source can supply them if you add it before the list is read."));
+
+        static bool Includes(string[] keys, string path) => keys.Any(key => KeySections.IsAtOrUnder(key, path));
     }
 
     public IEnumerable<string> Remaining(IEnumerable<string> earlierNames, string? section)
@@ -90,11 +118,21 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
 
     /// <summary>Checks the list elements that a change concerns, in this provider and in those for which it is an earlier source.</summary>
     /// <returns>Why the values must be rejected, or null.</returns>
-    public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed) =>
-        ConflictAmong(values, changed, All.OfType<StoredProvider>().Select(static other => other.Earlier));
+    public InvalidDataException? ConflictIn(ConfigurationValues values, IEnumerable<string> changed)
+    {
+        if (IsIncomplete && !HasUnknown && !provider.State.HasStarted)
+            return null;
 
-    /// <summary>Checks some lists in this provider alone.</summary>
-    public InvalidDataException? OwnConflictIn(ConfigurationValues values, IEnumerable<string> lists) => ConflictAmong(values, lists, [this]);
+        using var scope = new SnapshotScope(new() { [provider] = values });
+        IEnumerable<EarlierSources> withLists = All.OfType<StoredProvider>().Select(static other => other.Earlier).Where(static other => other.Stored.HasLists);
+        string[] keys = [.. withLists.SelectMany(other => other.NotHideable(changed))];
+        return keys.Length == 0 ? null
+            : Conflict(keys, withLists.Any(static other => other.HasUnknown) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "");
+    }
+
+    private static InvalidDataException Conflict(string[] keys, string advice) => new(OneLine(
+        "A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys "
+        + $"{Name(keys.Distinct(StringComparer.OrdinalIgnoreCase))}. Store those keys too, or remove that element from the earlier source.{advice}"));
 
     private static bool HasValue(IConfigurationProvider source, string key) => source.TryGet(key, out string? value) && value is not null;
 
@@ -102,16 +140,8 @@ internal sealed class EarlierSources(SnapshotProvider provider, IConfigurationRo
     private static bool IsEmptyAt(IConfigurationProvider source, string path) =>
         KeysAt(source, path).All(key => !source.TryGet(key, out string? value) || string.IsNullOrEmpty(value));
 
-    private InvalidDataException? ConflictAmong(ConfigurationValues values, IEnumerable<string> changed, IEnumerable<EarlierSources> checkedSources)
-    {
-        using var scope = new SnapshotScope(new() { [provider] = values });
-        IEnumerable<EarlierSources> withLists = checkedSources.Where(static other => other.Stored.HasLists);
-        string[] keys = [.. withLists.SelectMany(other => other.NotHideable(changed)).Distinct(StringComparer.OrdinalIgnoreCase)];
-        return keys.Length == 0 ? null : new(OneLine(
-            $"A stored list replaces an element of an earlier source, such as appsettings.json, but lacks its keys {Name(keys)}. "
-            + "Store those keys too, or remove that element from the earlier source."
-            + (withLists.Any(static other => other.HasUnknown) ? " If a vault or a similar source has them, call AddCoordination after you add it." : "")));
-    }
+    private InvalidOperationException CannotLoad(InvalidDataException conflict) =>
+        new(OneLine($"Cannot load configuration from {provider.Settings.Root}. {conflict.Message}"), conflict);
 
     /// <summary>Lists the keys for which a null would do harm, in the lists that contain some keys.</summary>
     private IEnumerable<string> NotHideable(IEnumerable<string> keys) => keys.Select(Stored.ListOf).OfType<string>()

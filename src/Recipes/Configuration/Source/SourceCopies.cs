@@ -47,8 +47,7 @@ internal sealed class SourceCopies : IDisposable
             ChainedConfigurationSource => Watch(source.Build(builder)),
             _ => HasSureCopy(source, builder) ? source.Build(builder) : null,
         })];
-        LacksLaterCopy = _providers.Skip(position + 1).Contains(null);
-        if (LacksLaterCopy)
+        if (_providers.Skip(position + 1).Contains(null))
             _recordedLater = ProviderRecorder.RecordAfter(builder, position);
     }
 
@@ -57,9 +56,6 @@ internal sealed class SourceCopies : IDisposable
 
     /// <summary>Whether an earlier source has neither a copy nor a recorded provider.</summary>
     public bool HasUnknown { get; private set; }
-
-    /// <summary>Whether a later source has no copy, so that its keys are known only after the owner has loaded.</summary>
-    public bool LacksLaterCopy { get; }
 
     /// <summary>Whether a source is one of .NET's local ones, and changes only where its copy can follow.</summary>
     public static bool HasSureCopy(IConfigurationSource source, IConfigurationBuilder builder) => source is FileConfigurationSource file

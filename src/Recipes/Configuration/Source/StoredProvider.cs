@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Coordination.Client;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
@@ -18,9 +17,6 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
     private readonly Lock _gate = new();
     private readonly List<string> _changed = [];
     private volatile ConfigurationState _state = new();
-
-    /// <summary>The lists of an early first load that have not been checked against the other sources.</summary>
-    private volatile ImmutableHashSet<string> _uncheckedLists = ImmutableHashSet.Create<string>(StringComparer.OrdinalIgnoreCase);
     private SourceProgress _progress;
     private OpenSource? _open;
     private bool _mustNotify;
@@ -67,12 +63,15 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
     /// <summary>Whether the caller is part of a change, and therefore sees the current values.</summary>
     protected bool IsInChange => ChangeWorker.IsCurrentThread || _gate.IsHeldByCurrentThread;
 
-    private bool DefersListChecks => Earlier.LoadsEarly && !_state.HasStarted;
-
     public override bool TryGet(string key, out string? value)
     {
-        CheckListBeforeRead(key);
-        return base.TryGet(key, out value) || Earlier.TryReplace(key, out value);
+        if (base.TryGet(key, out value))
+            return true;
+        if (!Earlier.TryReplace(key, out value))
+            return false;
+        if (value is null)
+            Earlier.RefuseHarmfulRead(key);
+        return true;
     }
 
     public override void Set(string key, string? value)
@@ -85,7 +84,8 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
 
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
     {
-        CheckListBeforeRead(parentPath ?? "");
+        if (parentPath is not null)
+            Earlier.RefuseHarmfulRead(parentPath);
         return base.GetChildKeys(Earlier.Remaining(earlierKeys, parentPath), parentPath);
     }
 
@@ -112,7 +112,7 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
             string[] changed = ChangedKeys();
             ConfigurationState next = State.After(
                 new(_keys.Values, changed.Length > 0, _keys.HasRoot, _keys.HasOnlyEmptyRoots, _keys.Error) { IsEmptied = _keys.HasUsedRoot },
-                rules with { Validate = values => (DefersListChecks ? null : Earlier.ConflictIn(values, changed)) ?? rules.Validate(values) });
+                rules with { Validate = values => Earlier.ConflictIn(values, changed) ?? rules.Validate(values) });
             if (next.Failure is { } failure)
                 Reject(new(failure, next.IsRootLost || _keys.Error is not null ? null : changed));
             else
@@ -140,9 +140,6 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
         RequestReview(notify: false);
     }
 
-    /// <summary>Checks the lists that the first load could not. Call it once all sources have loaded.</summary>
-    public void CheckLists() => CheckLists(_uncheckedLists);
-
     /// <summary>Calls <see cref="OnPublished"/> with the current state, and waits for that.</summary>
     public void Review() => _worker.Run();
 
@@ -158,30 +155,31 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
 
     protected abstract void OnFirstLoad(bool hasRoot, int keys);
 
-    /// <summary>Is called if the source must start without the server's values. It throws to refuse that.</summary>
-    protected abstract void OnStartWithout(Exception failure);
-
     /// <summary>Reads the fallback file, and returns the loader.</summary>
     protected ConfigurationLoader Open(SourceAccess access, ConfigurationRules rules, Func<ICoordinationClient> createClient)
     {
         FallbackFile? file = access.Fallback is var (path, owner) ? new(path, Log, owner) : null;
         FileValues = file?.TryRead() is { } entries ? ConfigurationValues.From(entries) : null;
+
+        // The other sources may have changed since the file was written.
+        if (FileValues is { } saved && Earlier.ConflictIn(saved, saved.Keys.Keys) is { } conflict)
+        {
+            ConfigurationLog.LogFallbackFailed(Log.Logger, access.Fallback!.Value.Path, conflict);
+            FileValues = null;
+        }
+
         _open = new(access, rules, access.MayWrite ? file : null, new(this, access.Client, createClient));
-        if (!DefersListChecks)
-            CheckFile(saved => Earlier.ConflictIn(saved, saved.Keys.Keys));
         return _open.Loader;
     }
 
     /// <summary>Ends the first load.</summary>
-    /// <param name="unanswered">Why the provider has received neither values nor an error, or null.</param>
-    protected void FinishStart(Exception? unanswered)
+    /// <param name="withoutValues">Is called if the server has supplied no values, and returns why. It throws to refuse the start.</param>
+    protected void FinishStart(Func<Exception> withoutValues)
     {
         lock (_gate)
         {
             if (!IsLoaded)
-                FallBack(unanswered ?? _state.Failure ?? new ObjectDisposedException(nameof(CoordinationClient)));
-            if (DefersListChecks)
-                _uncheckedLists = _uncheckedLists.Union(Values.Lists).Union(FileValues?.Lists ?? []);
+                MoveTo(State.FallingBack(FileValues, withoutValues()), notify: true);
             MoveTo(State with { HasStarted = true });
         }
     }
@@ -212,51 +210,6 @@ internal abstract class StoredProvider : SnapshotProvider, IDisposable
                 MoveTo((State with { Saved = _state.Saved ?? (_open?.Rules.IsOptional == false && FileValues is null ? _state.Unsaved : null) }).Approving());
             return true;
         }
-    }
-
-    /// <summary>A read by the application is the only sign, without a host, that the later sources have loaded.</summary>
-    private void CheckListBeforeRead(string path)
-    {
-        if (!_uncheckedLists.IsEmpty && SnapshotScope.Current is null or { Reads: not null } && Values.ListOf(path) is { } list && _uncheckedLists.Contains(list))
-            CheckLists([list]);
-    }
-
-    /// <summary>Treats a conflict as a rejected first load. If that throws, the lists stay unchecked, so that every read of them throws.</summary>
-    private void CheckLists(IEnumerable<string> lists)
-    {
-        lock (_gate)
-        {
-            string[] due = [.. _uncheckedLists.Intersect(lists)];
-            CheckFile(saved => Earlier.OwnConflictIn(saved, due));
-            if (Earlier.OwnConflictIn(Values, due) is { } conflict)
-            {
-                bool isFromServer = _state.Origin == ConfigurationOrigin.Server;
-                FallBack(conflict);
-                _progress = _progress.Rejecting(new(conflict, isFromServer ? due : null));
-
-                // The rejected values have replaced those in the file.
-                MoveTo(State with { Saved = FileValues ?? _state.Saved });
-                RequestReview(notify: false);
-            }
-
-            _uncheckedLists = _uncheckedLists.Except(due);
-        }
-    }
-
-    /// <summary>The other sources may have changed since the fallback file was written.</summary>
-    private void CheckFile(Func<ConfigurationValues, InvalidDataException?> conflictIn)
-    {
-        if (FileValues is not { } saved || conflictIn(saved) is not { } conflict)
-            return;
-
-        ConfigurationLog.LogFallbackFailed(Log.Logger, _open!.Access.Fallback!.Value.Path, conflict);
-        FileValues = null;
-    }
-
-    private void FallBack(Exception failure)
-    {
-        OnStartWithout(failure);
-        MoveTo(State.FallingBack(FileValues, failure), notify: true);
     }
 
     private ConfigurationRules CurrentRules()

@@ -78,7 +78,7 @@ public sealed class EarlierSourceTests : HostFixture
     [Theory]
     [InlineData("eve", true)]
     [InlineData("bob", false)]
-    public async Task A_source_without_a_host_checks_a_list_before_it_is_read(string localName, bool fails)
+    public async Task A_source_without_a_host_refuses_to_read_a_hidden_key(string localName, bool fails)
     {
         await WriteAsync("/config", """{"L":[{"Name":"bob"}]}""");
         using var configuration = new ConfigurationManager();
@@ -87,7 +87,7 @@ public sealed class EarlierSourceTests : HostFixture
         configuration.AddCoordination(Server.ConnectionString, "/config", AsJson);
 
         if (fails)
-            Assert.Contains("'L:0:IsAdmin'", Assert.Throws<InvalidOperationException>(() => Show(configuration)).Message, StringComparison.Ordinal);
+            Assert.Contains("'L:0:IsAdmin'", Assert.Throws<InvalidOperationException>(() => configuration["L:0:IsAdmin"]).Message, StringComparison.Ordinal);
         else
             Assert.Equal("0:IsAdmin=true 0:Name=bob", Show(configuration));
     }

@@ -46,12 +46,13 @@ public sealed class LaterSourceTests : HostFixture
     }
 
     [Fact]
-    public async Task Other_keys_and_lists_can_be_read_before_the_vault_is_added()
+    public async Task Other_keys_can_be_read_before_the_vault_is_added()
     {
         await WriteAsync("/config", Bob);
         using Built built = Build(AddStored(WithEve(isManager: true)));
 
         Assert.Equal(("1", "a"), (built.Root["A"], built.Root.GetSection("Other").Get<string[]>()!.Single()));
+        Assert.Equal("1", built.Root.Get<WithoutList>()!.A);
         ((IConfigurationBuilder)built.Root).Add(new Vault(Secret));
 
         Assert.Equal("bob/secret", UserIn(built.Root));
@@ -88,36 +89,39 @@ public sealed class LaterSourceTests : HostFixture
 
     [Theory]
     [MemberData(nameof(Builders))]
-    public async Task Without_the_key_an_optional_source_has_no_values_until_it_is_corrected(bool isManager)
+    public async Task Without_the_key_an_optional_source_never_mixes_stored_and_local_values(bool isManager)
     {
         await WriteAsync("/config", Bob);
-        IConfigurationBuilder builder = AddStored(WithEve(isManager), static source => source.Optional = true).Add(new Vault("{}"));
-        using Built built = Build(builder);
-        IServiceCollection services = new ServiceCollection().AddCoordinationLiveOptions().Configure<Settings>(built.Root);
-        await using ServiceProvider container = services.BuildServiceProvider();
+        using Built built = Build(AddStored(WithEve(isManager), static source => source.Optional = true).Add(new Vault("{}")));
+        await using ServiceProvider services = new ServiceCollection().AddCoordinationLiveOptions().Configure<Settings>(built.Root).BuildServiceProvider();
 
-        Settings settings = container.GetRequiredService<IOptions<Settings>>().Value;
+        AssertRefuses(built.Root.Get<Settings>);
+        AssertRefuses(() => services.GetRequiredService<IOptions<Settings>>().Value);
 
-        Assert.Equal((null, "eve/x"), (settings.A, settings.L.Single().ToString()));
-        await WriteAsync("/config", """{"A":"2","L":[{"Name":"bob","Password":"own"}]}""");
-        await UntilAsync(() => UserIn(built.Root) == "bob/own", "the change applies");
+        Assert.Equal("1", built.Root["A"]);
     }
 
-    [Theory]
-    [MemberData(nameof(Builders))]
-    public async Task Without_the_key_the_fallback_file_applies_and_keeps_its_values(bool isManager)
+    [Fact]
+    public async Task A_builder_can_be_built_to_read_the_address_of_the_vault()
     {
-        await WriteAsync("/config", """{"L":[{"Name":"amy","Password":"own"}]}""");
-        Assert.Equal("amy/own", Start());
         await WriteAsync("/config", Bob);
+        IConfigurationBuilder builder = AddStored(WithEve(isManager: false));
+        using Built interim = Build(builder);
+        Assert.Equal("1", interim.Root["A"]);
 
-        Assert.Equal(("amy/own", "amy/own"), (Start(), Start()));
+        using Built built = Build(builder.Add(new Vault(Secret)));
 
-        string Start()
-        {
-            using Built built = Build(AddStored(WithEve(isManager), source => source.FallbackFile = Fallback).Add(new Vault("{}")));
-            return UserIn(built.Root);
-        }
+        Assert.Equal("bob/secret", UserIn(built.Root));
+    }
+
+    [Fact]
+    public async Task A_dictionary_does_not_silently_lose_such_a_list()
+    {
+        await WriteAsync("/config", """{"Teams":{"red":[{"Name":"bob"}]}}""");
+
+        using Built built = Build(AddStored(new ConfigurationBuilder().AddCommandLine(["--Teams:red:0:Name=eve", "--Teams:red:0:Password=x"])));
+
+        Assert.Throws<InvalidOperationException>(built.Root.GetSection("Teams").Get<Dictionary<string, User[]>>);
     }
 
     [Theory]
@@ -206,10 +210,13 @@ public sealed class LaterSourceTests : HostFixture
         public void Dispose() => ((IDisposable)Root).Dispose();
     }
 
-    private sealed class Settings
+    private class WithoutList
     {
         public string? A { get; set; }
+    }
 
+    private sealed class Settings : WithoutList
+    {
         public List<User> L { get; } = [];
     }
 

@@ -436,7 +436,9 @@ public sealed class PlainBuilderTests : HostFixture
     {
         await WriteAsync("/config", Bob);
 
-        Exception conflict = Assert.Throws<InvalidOperationException>(() => Build(new ConfigurationBuilder().Add(new OwnFile { Path = "own" })));
+        using ConfigurationRoot root = Build(new ConfigurationBuilder().Add(new OwnFile { Path = "own" }));
+
+        Exception conflict = Assert.Throws<InvalidOperationException>(() => root["L:0:Password"]);
 
         Assert.Contains("'L:0:Password'", conflict.Message, StringComparison.Ordinal);
     }
