@@ -115,7 +115,7 @@ public sealed class ApplicationTests
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow) });
         await using FaultProxy link = CommandDropper.Start(server.ConnectionString, dropped);
-        await using Site site = await Site.StartAsync(connectionString: link.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(link.ConnectionString);
         await site.CreateAsync("/orders/config");
         await site.Client.SetAclAsync("/orders", [new(Permissions.All, "ip", "127.0.0.1")]);
 

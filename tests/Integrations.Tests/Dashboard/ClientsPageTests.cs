@@ -75,7 +75,7 @@ public sealed class ClientsPageTests : IAsyncLifetime
     {
         using X509Certificate2 certificate = _authority.Issue(subject);
         Action<CoordinationOptions> present = Presenting(certificate);
-        return await Site.StartAsync(services: (services, _) => services.AddCoordination(present), connectionString: _server.ConnectionString);
+        return await Site.WithStoppedClockAsync(_server.ConnectionString, (services, _) => services.AddCoordination(present));
     }
 
     private async Task<CoordinationClient> ConnectAsync(X509Certificate2 certificate)

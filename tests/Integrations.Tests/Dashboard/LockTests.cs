@@ -20,7 +20,7 @@ public sealed class LockTests
     {
         var time = new FakeTimeProvider();
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = time });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         await site.QueueAsync("/locks/y-oldest", "holder");
         time.Advance(TimeSpan.FromSeconds(1));
         await site.CreateAsync("/locks/a");
@@ -38,7 +38,7 @@ public sealed class LockTests
     {
         const string Cycle = "Possible deadlock: web-1 holds /locks/a and waits for it again.";
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddSeconds(-20)) });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         await site.QueueAsync("/locks/other", "web-2");
         await site.QueueAsync("/locks/a", "web-1");
         long token = (await site.Client.CreateLock("/locks/a").InspectAsync()).Holder!.FencingToken;
@@ -55,7 +55,7 @@ public sealed class LockTests
     public async Task After_a_minute_a_cycle_is_one_problem_in_place_of_its_waits()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddSeconds(-61)) });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         long a = (await site.QueueAsync("/locks/a", "web-1")).Stat.Czxid;
         long b = (await site.QueueAsync("/locks/b", "web-2")).Stat.Czxid;
         await site.QueueAsync("/locks/b", FormattableString.Invariant($"web-1 _c_holds=/locks/a@{a}"));
@@ -184,7 +184,7 @@ public sealed class LockTests
     public async Task Only_the_holder_that_the_user_saw_is_deleted_and_only_with_write_access()
     {
         await using Site site = await Site.WritableAsync();
-        await using Site readOnly = await Site.StartAsync(connectionString: site.Server.ConnectionString);
+        await using Site readOnly = await Site.WithStoppedClockAsync(site.Server.ConnectionString);
         await site.CreateAsync("/pool-__lock__");
         Znode[] holders =
         [

@@ -13,7 +13,7 @@ public sealed class OverviewTests
     public async Task The_overview_lists_problems_with_locks_services_jobs_and_configuration()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         foreach (string path in (string[])["/locks/stuck", "/locks/stuck", "/locks/alone", "/leaders/standby", "/leaders/standby"])
             await site.QueueAsync(path, "worker");
         await site.CreateAsync("/services/orders/one", """{"name":"orders","registrationTimeUTC":1,"enabled":false}""");
@@ -54,7 +54,7 @@ public sealed class OverviewTests
     public async Task Old_holders_are_a_fact_that_leaves_out_partitions_jobs_and_elections()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         await site.CreateAsync("/workers/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         foreach (string path in (string[])["/locks/shows/7", "/workers/partitions/a", "/scheduled-jobs/report/running", "/leaders/main"])
             await site.QueueAsync(path, "worker");
@@ -93,7 +93,7 @@ public sealed class OverviewTests
             Configure = static options => options.Security.InheritAcls = true,
         });
         await using FaultProxy link = CommandDropper.Start(server.ConnectionString, "mntr");
-        await using Site site = await Site.StartAsync(connectionString: link.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(link.ConnectionString);
         await site.CreateAsync("/apps/:registry/orders", """{"root":"/orders"}""");
         await site.CreateAsync("/orders/config");
         await site.Client.SetAclAsync("/orders", [new(Permissions.All, "ip", "127.0.0.1")]);
@@ -108,7 +108,7 @@ public sealed class OverviewTests
     public async Task A_long_rebalance_is_a_fact_and_no_problem()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         await site.CreateAsync("/workers/members/01234567-1111-8111-9111-111189abcdef", kind: CreateKind.Ephemeral);
         await site.QueueAsync("/workers/partitions/a", "web-1");
         await site.QueueAsync("/workers/partitions/a", "web-2");

@@ -35,7 +35,7 @@ public sealed class QueueViewTests
     public async Task A_read_only_user_sees_a_failing_item_and_its_content_only_on_request()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddMinutes(-1)) });
-        await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);
+        await using Site site = await Site.WithStoppedClockAsync(server.ConnectionString);
         var mails = new TestQueue(site.Client);
         Znode waiting = await mails.PutAsync(), working = await mails.PutAsync(), failing = await mails.PutAsync("secret");
         await mails.LockAsync(working);

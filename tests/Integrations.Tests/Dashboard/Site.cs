@@ -26,10 +26,10 @@ internal sealed class Site : IAsyncDisposable
 
     private readonly EmbeddedServer? _server;
 
-    private Site(WebApplication app, EmbeddedServer? server, string connectionString)
+    private Site(WebApplication app, EmbeddedServer? server, string connectionString, TimeProvider clock)
     {
         (App, _server) = (app, server);
-        Client = TestClient.Create(connectionString, UseLongTimeouts, ClockFor(server));
+        Client = TestClient.Create(connectionString, UseLongTimeouts, clock);
         Http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { BaseAddress = new($"{app.Urls.Single()}/coordination/") };
     }
 
@@ -49,17 +49,23 @@ internal sealed class Site : IAsyncDisposable
         configure?.Invoke(options);
     });
 
+    /// <summary>Uses a server whose clock is stopped. The dashboard's status probes then never time out, however busy the machine is.</summary>
+    public static Task<Site> WithStoppedClockAsync(string connectionString, Action<IServiceCollection, string>? services = null) =>
+        StartAsync(services: services, connectionString: connectionString, clock: new ObservedTimeProvider());
+
     /// <param name="configure">Sets the dashboard's options.</param>
     /// <param name="map">Replaces the default call of <c>MapCoordinationDashboard</c>.</param>
     /// <param name="services">Adds services. It receives the connection string.</param>
     /// <param name="connectionString">The servers to use instead of an embedded one.</param>
     /// <param name="environment">The name of the hosting environment.</param>
+    /// <param name="clock">Drives the clients' timeouts.</param>
     public static async Task<Site> StartAsync(
         Action<CoordinationDashboardOptions>? configure = null,
         Action<WebApplication>? map = null,
         Action<IServiceCollection, string>? services = null,
         string? connectionString = null,
-        string environment = "Development")
+        string environment = "Development",
+        TimeProvider? clock = null)
     {
         EmbeddedServer? server = connectionString is null
             ? await EmbeddedServer.StartAsync(new()
@@ -71,6 +77,7 @@ internal sealed class Site : IAsyncDisposable
             })
             : null;
         string servers = connectionString ?? server!.ConnectionString;
+        clock ??= ClockFor(server);
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
         builder.Logging.AddFakeLogging(static options => options.FilteredCategories.Add("Coordination.Dashboard"));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
@@ -78,7 +85,7 @@ internal sealed class Site : IAsyncDisposable
         {
             options.ConnectionString = servers;
             UseLongTimeouts(options);
-        }).UseTestClock(ClockFor(server));
+        }).UseTestClock(clock);
         if (configure is not null)
             builder.Services.AddAuthorizationBuilder().AddPolicy(Everyone, static policy => policy.RequireAssertion(static _ => true));
         services?.Invoke(builder.Services, servers);
@@ -89,7 +96,7 @@ internal sealed class Site : IAsyncDisposable
         else
             map(app);
         await app.StartAsync();
-        return new(app, server, servers);
+        return new(app, server, servers, clock);
     }
 
     public static IEnumerable<string?> Column(JsonNode? list, string name) => list!["items"]!.AsArray().Select(item => item![name]?.ToString());
