@@ -61,12 +61,11 @@ needs_of() {
 }
 
 # kind_of PART: an idle part mostly sleeps and builds nothing, and a patient one has no tight deadline, so the two kinds can run side by side.
-# Any other part needs the CPU to itself, because it measures time or starts servers with short timeouts.
+# Any other part needs the CPU to itself, because it measures time, counts retries on a real clock or starts servers with short timeouts.
 kind_of() {
     case $1 in
         Kubernetes | kazoo | kazoo-ensemble) echo idle ;;
-        fast | jitter | dotnet10 | dotnet11 | site) echo patient ;;
-        Architecture.Slow.Tests | Extensions.Tests | Frameworks.Tests | Planted.Tests) echo patient ;;
+        site | Architecture.Slow.Tests | Extensions.Tests | Frameworks.Tests | Planted.Tests) echo patient ;;
         *) echo exclusive ;;
     esac
 }
